@@ -41,6 +41,7 @@ import { createTaintEvictionController } from "./controllers/taint-eviction/cont
 import { createTokenCleaner } from "./controllers/token-cleaner/controller.js";
 import { createTTLAfterFinishedController } from "./controllers/ttl-after-finished/controller.js";
 import { createVolumeAttachmentController } from "./controllers/volume-attachment/controller.js";
+import { createVolumeExpansionController } from "./controllers/volume-expansion/controller.js";
 import {
   createAttributesClassProtectionController,
   createClaimProtectionController,
@@ -173,6 +174,12 @@ export const controllerRegistry: readonly RegistryEntry[] = [
     create: createPersistentVolumeBinder,
   },
   {
+    name: "persistentvolume-expander-controller",
+    alias: "persistentvolume-expander",
+    account: "expand-controller",
+    create: createVolumeExpansionController,
+  },
+  {
     name: "volume-folder-provisioner",
     alias: "volume-folder-provisioner",
     account: "volume-folder-provisioner",
@@ -269,7 +276,6 @@ export function accountOf(create: ControllerFactory): string | undefined {
 const upstreamOthers: readonly string[] = [
   ...["cloud-node-lifecycle-controller", "cloud-node-lifecycle", "node-route-controller", "route"],
   "kube-apiserver-serving-clustertrustbundle-publisher-controller",
-  ...["persistentvolume-expander-controller", "persistentvolume-expander"],
   ...["podcertificaterequest-cleaner-controller", "podgroup-protection-controller", "resourcepoolstatusrequest-controller"],
   ...["selinux-warning-controller", "storageversion-garbage-collector-controller", "storage-version-gc"],
 ];

@@ -4,7 +4,7 @@ import { attempt } from "@lenj/base";
 import { decodeBase64, decodeUTF8 } from "@lenj/base/bytes";
 import { type KubeObject, resources } from "@lenj/client";
 import type { SigningRequest } from "@lenj/component-base/pki";
-import { defineController, itself, TerminalError, watch } from "@lenj/controller-runtime";
+import { defineController, itself, PlanProblem, TerminalError, watch } from "@lenj/controller-runtime";
 import type { authorizationv1, certificatesv1 } from "@lenj/proto/k8s";
 import { certificateExpiryMs, readSigningAuthority } from "#signing";
 import type { Controller, ControllerContext, Notary } from "../../controller-context.js";
@@ -28,10 +28,14 @@ export function createCSRApprover(context: ControllerContext): Controller {
     observe: async (name, signal) => {
       const object = requests.lister.getByKey(name);
       if (object === undefined || !isPending(object)) return undefined;
-      for (const { subresource, message } of approvalsFor(object, await parse(context, object)))
+      const approvals = approvalsFor(object, await parse(context, object));
+      for (const { subresource, message } of approvals)
         if (await mayCreate(context, object, subresource, signal)) return { object, message, nowMs: context.clock.wallMs() };
+      // No event tells when the requester gets the permission.
+      if (approvals.length > 0) throw new PlanProblem("the requester is not allowed to get a kubelet's client certificate");
       return undefined;
     },
+    retryDelay: { baseMs: 200, maxMs: 1_000_000 },
     plan: planApproval,
   });
 }

@@ -5,7 +5,7 @@
 // Source: pkg/api/v1/endpoints RepackSubsets.
 import { canonicalJSON, compareStrings, getOrInsert } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
-import { sortEndpointsPorts } from "./port-order.js";
+import { sortEndpointsPorts, sortSubsets } from "./port-order.js";
 
 interface Member {
   readonly address: corev1.EndpointAddress;
@@ -35,11 +35,12 @@ export function repackSubsets(subsets: readonly corev1.EndpointSubset[]): corev1
     const { ports } = getOrInsert(byMembers, key, () => ({ members: sorted.map(([, member]) => member), ports: [] }));
     if (port !== undefined) ports.push(port);
   }
-  return [...byMembers.values()].map(({ members, ports }) => {
+  const repacked = [...byMembers.values()].map(({ members, ports }) => {
     const addressesThat = (areReady: boolean): corev1.EndpointAddress[] =>
       members.filter(({ isReady }) => isReady === areReady).map(({ address }) => address);
     return subsetOf(addressesThat(true), addressesThat(false), sortEndpointsPorts(ports));
   });
+  return sortSubsets(repacked);
 }
 
 export const countAddresses = (subsets: readonly corev1.EndpointSubset[], list: "addresses" | "notReadyAddresses"): number =>

@@ -23,11 +23,11 @@ describe("planMirror()", () => {
     expect(
       made.map(({ addressType, ports, endpoints }) => [addressType, ports?.map(({ port }) => port), endpoints.map((e) => e.addresses[0])]),
     ).toEqual([
+      ["IPv4", [81], ["10.1.2.3"]],
       ["IPv4", [80], ["10.1.2.3", "10.1.2.4"]],
       ["IPv6", [80], ["fd00::1"]],
-      ["IPv4", [81], ["10.1.2.3"]],
     ]);
-    expect(made[0]?.endpoints[1]?.conditions).toEqual({ ready: false });
+    expect(made[1]?.endpoints[1]?.conditions).toEqual({ ready: false });
     expect(made[0]?.metadata).toMatchObject({ generateName: "db-", labels: { team: "a", "kubernetes.io/service-name": "db" } });
   });
 

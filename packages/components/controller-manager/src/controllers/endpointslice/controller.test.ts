@@ -164,3 +164,14 @@ it("a slice lists a pod only once its node exists, and keeps its name meanwhile"
   expect(slicesOf(cluster)).toMatchObject([{ metadata: { name }, endpoints: [{ addresses: ["10.1.0.1"] }] }]);
   await cluster.close();
 });
+
+it("says why a Service has no topology aware hints, also if no slice changes", async () => {
+  const { client, pass, close } = await start();
+  await client.create(resources.services, service);
+  await pass(1_000);
+  const body = { metadata: { annotations: { "service.kubernetes.io/topology-mode": "Auto" } } };
+  await client.patch(resources.services, { namespace: "shop", name: "web" }, { type: "merge", body });
+  await pass(1_000);
+  expect(client.objects(resources.events)).toMatchObject([{ reason: "TopologyAwareHintsDisabled" }]);
+  await close();
+});

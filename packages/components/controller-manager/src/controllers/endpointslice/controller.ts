@@ -26,6 +26,8 @@ export function createEndpointSliceController(context: ControllerContext): Contr
   slices.addIndex(BY_SERVICE, (slice) => [serviceNameOf(slice)]);
   const podsOf = addNodeIndex(pods);
   const triggerTimes = new TriggerTimes();
+  /** Services whose endpoints have topology aware hints. */
+  const hinted = new Set<string>();
   const servicesOf = (pod: corev1.Pod): readonly string[] =>
     services.lister
       .list(pod.metadata?.namespace)
@@ -53,7 +55,10 @@ export function createEndpointSliceController(context: ControllerContext): Contr
     observe: (name) => {
       const object = services.lister.getByKey(name);
       // The garbage collector deletes the slices: the Service owns them.
-      if (object === undefined) triggerTimes.forget(name);
+      if (object === undefined) {
+        triggerTimes.forget(name);
+        hinted.delete(name);
+      }
       if (object === undefined || !selectsPods(object)) return undefined;
       const matcher = compileLabelMap(object.spec?.selector);
       const selected = pods.lister.list(object.metadata?.namespace).filter((pod) => matcher.matches(pod.metadata?.labels));
@@ -65,11 +70,16 @@ export function createEndpointSliceController(context: ControllerContext): Contr
           .byIndex(BY_SERVICE, name)
           .filter((slice) => isManaged(slice) && slice.metadata?.deletionTimestamp === undefined),
         nodes: { get: (nodeName: string) => nodes.lister.get(undefined, nodeName) },
+        hadHints: hinted.has(name),
         endpointsPerSliceMax: context.config.maxEndpointsPerSlice,
         ...(wantsTopologyHints(object) && { processorShares: processorShares(nodes.lister.list()) }),
       };
     },
-    plan: planSliceWrites,
+    plan: (observed) => {
+      const plan = planSliceWrites(observed);
+      hinted[plan.hasHints ? "add" : "delete"](objectName(observed.object));
+      return plan;
+    },
     onReconciled: ({ object, pods: selected }, { isSuccess }) => {
       if (isSuccess) triggerTimes.onPublished(object, selected);
     },

@@ -33,6 +33,8 @@ export interface ObservedService {
   readonly triggerTime?: string | undefined;
   /** Of all processors, by zone: for Services that want their endpoints told apart by it. */
   readonly processorShares?: ReadonlyMap<string, number> | undefined;
+  /** The last reconcile gave it such hints. */
+  readonly hadHints?: boolean;
 }
 
 export interface SlicePlan {
@@ -83,11 +85,10 @@ function reuseSlices({ create, update, remove }: SliceChanges): void {
 export function planSliceWrites({
   object: service,
   ...rest
-}: Omit<ObservedService, "service"> & { readonly object: corev1.Service }): Plan {
+}: Omit<ObservedService, "service"> & { readonly object: corev1.Service }): Plan & { readonly hasHints: boolean } {
   const observed = { ...rest, service };
   const { create, update, remove, hintProblems = [] } = planEndpointSlices(observed);
   const types = addressTypes(service);
-  const hadHints = observed.slices.some(({ endpoints }) => endpoints?.some(({ hints }) => hints !== undefined));
   const name = objectName(service);
   const [reason, prefix] = ["FailedToUpdateEndpointSlices", `Error updating Endpoint Slices for Service ${name}: `];
   const write =
@@ -102,8 +103,9 @@ export function planSliceWrites({
     .map(({ metadata, spec }) => `skipping Pod ${metadata?.name ?? ""} for Service ${name}: Node ${spec?.nodeName ?? ""} Not Found`);
   const skippedText = skipped.length > 1 ? `[${skipped.join(", ")}]` : skipped[0];
   const events: PlannedEvent[] = skippedText === undefined ? [] : [{ type: "Warning", reason, message: `${prefix}${skippedText}` }];
-  if (create.length + update.length > 0)
-    events.push(...hintProblems.flatMap((problem, position) => hintEvent(problem, types[position] ?? "", hadHints)));
+  const problems =
+    wantsTopologyHints(service) || !observed.hadHints ? hintProblems : types.map(() => "Topology Aware Hints has been disabled");
+  events.push(...problems.flatMap((problem, position) => hintEvent(problem, types[position] ?? "", observed.hadHints === true)));
   return {
     actions: [
       ...create.map(write("create", "the Service needs a new slice for its endpoints")),
@@ -111,10 +113,10 @@ export function planSliceWrites({
       ...remove.map(write("delete", "it has no endpoint of the Service left")),
     ],
     events,
+    hasHints: hintProblems.includes(""),
   };
 }
 
-/** Said when something changes, not at each look. */
 function hintEvent(problem: string, type: string, hadHints: boolean): PlannedEvent[] {
   if (problem === "" && hadHints) return [];
   return problem === ""

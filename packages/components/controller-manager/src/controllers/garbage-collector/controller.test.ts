@@ -1,5 +1,5 @@
 import type { TestServer } from "@lenj/apiserver/testing";
-import { type KubeObject, resources } from "@lenj/client";
+import { type KubeObject, resources, type ServedResource } from "@lenj/client";
 import type { appsv1, corev1, metav1 } from "@lenj/proto/k8s";
 import { startTestCluster, type TestCluster } from "../../testing/test-cluster.js";
 import { testResources } from "../../testing/test-resources.js";
@@ -248,4 +248,15 @@ describe("garbage collector", () => {
     expect(left(cluster)).toEqual([1, 0, 0]);
     await cluster.close();
   });
+});
+
+it("leaves Events alone, in both of their groups", async () => {
+  const events = { ...testResources.resources[0], group: "events.k8s.io", resource: "events", kind: "Event" } as ServedResource;
+  const discover = () => ({ ...testResources, resources: [...testResources.resources, events] });
+  const { client, pass, close } = await startTestCluster({ controllers: [createGarbageCollector], discover });
+  const ownerReferences = [{ apiVersion: "v1", kind: "Pod", name: "gone", uid: "gone" }];
+  await client.seed(resources.events, { metadata: { ...key, ownerReferences }, involvedObject: {} } as KubeObject);
+  await pass(1_000);
+  expect(client.objects(resources.events)).toHaveLength(1);
+  await close();
 });

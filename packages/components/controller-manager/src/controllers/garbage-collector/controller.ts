@@ -340,7 +340,7 @@ function isNews(before: GraphNode | undefined, { isDeleting, finalizers, owners 
 }
 
 function isCollectable({ group, resource, verbs }: CatalogEntry): boolean {
-  const isEvent = resource === "events" && group === "";
+  const isEvent = resource === "events" && (group === "" || group === "events.k8s.io");
   return !isEvent && ["delete", "list", "watch"].every((verb) => verbs.includes(verb));
 }
 

@@ -40,6 +40,7 @@ describe("planNode()", () => {
       "Unknown",
       "Kubelet stopped posting node status.",
     ]);
+    expect(plan.conditions?.at(-1)?.type).toBe("Ready");
     expect(keys(plan.taints)).toEqual(["node.kubernetes.io/unreachable:NoSchedule", "node.kubernetes.io/unreachable:NoExecute"]);
   });
 

@@ -81,13 +81,11 @@ function silentConditions(current: readonly corev1.NodeCondition[], createdAt: s
   });
   const isDone = KUBELET_CONDITIONS.every((type) => current.find((condition) => condition.type === type)?.status === "Unknown");
   if (isDone) return current;
-  const others = current.filter((condition) => !KUBELET_CONDITIONS.some((type) => type === condition.type));
+  const isStale = (one: corev1.NodeCondition): boolean => one.status !== "Unknown" && KUBELET_CONDITIONS.some((type) => type === one.type);
   return [
-    ...others,
-    ...KUBELET_CONDITIONS.map((type) => {
-      const known = current.find((condition) => condition.type === type);
-      return known?.status === "Unknown" ? known : unknown(type, known);
-    }),
+    // The order stays: scripts take the last condition for Ready.
+    ...current.map((one) => (isStale(one) ? unknown(one.type, one) : one)),
+    ...KUBELET_CONDITIONS.filter((type) => !current.some((one) => one.type === type)).map((type) => unknown(type, undefined)),
   ];
 }
 

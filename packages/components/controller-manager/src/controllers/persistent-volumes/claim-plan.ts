@@ -68,13 +68,7 @@ function planBound(claim: Claim, volume: Volume | undefined): Plan {
     claim.status?.phase === "Lost"
       ? {}
       : {
-          status: () => ({
-            ...claim.status,
-            phase: "Lost",
-            accessModes: undefined,
-            capacity: undefined,
-            currentVolumeAttributesClassName: undefined,
-          }),
+          status: () => withoutVolume(claim, "Lost"),
           outcomeEvents: [warning(reason, message)],
         };
   if (!claim.spec?.volumeName) return lost("ClaimLost", "Bound claim has lost reference to PersistentVolume. Data on the volume is lost!");
@@ -175,9 +169,17 @@ function changeClaim(claim: Claim, change: { readonly metadata?: object; readonl
 
 function pending(claim: Claim, event?: PlannedEvent): Plan {
   return {
-    status: () => ({ ...claim.status, phase: "Pending" }),
+    status: () => withoutVolume(claim, "Pending"),
     ...(event !== undefined && { events: [event], requeueAfterMs: RESYNC_MS }),
   };
 }
+
+const withoutVolume = ({ status }: Claim, phase: "Pending" | "Lost"): object => ({
+  ...status,
+  phase,
+  accessModes: undefined,
+  capacity: undefined,
+  currentVolumeAttributesClassName: undefined,
+});
 
 const warning = (reason: string, message: string): PlannedEvent => ({ type: "Warning", reason, message });

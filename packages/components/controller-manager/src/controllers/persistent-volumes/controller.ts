@@ -2,6 +2,7 @@
 import { claimNamesOf, storageClassOf } from "@lenj/api/volume-matching";
 import { compareStrings } from "@lenj/base";
 import { isNotFound, objectName, resources } from "@lenj/client";
+import { isPodFinished } from "@lenj/client/object-state";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import { type Controller, type ControllerContext, joinControllers } from "../../controller-context.js";
@@ -56,7 +57,13 @@ export function createPersistentVolumeBinder(context: ControllerContext): Contro
         waitingPods: isWaiting(object)
           ? pods.lister
               .list(namespace)
-              .filter((pod) => !pod.spec?.nodeName && claimNamesOf(pod).some(({ claim }) => claim === claimName))
+              .filter(
+                (pod) =>
+                  !pod.spec?.nodeName &&
+                  !isPodFinished(pod) &&
+                  !pod.metadata?.deletionTimestamp &&
+                  claimNamesOf(pod).some(({ claim }) => claim === claimName),
+              )
               .map(({ metadata }) => metadata?.name ?? "")
           : [],
       };

@@ -6,7 +6,7 @@ import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
 import { type Controller, type ControllerContext, joinControllers } from "../../controller-context.js";
 import { addControllerIndex } from "../../observe/index-names.js";
-import { planClaim, planPodClaims, resourceClaims } from "./plan.js";
+import { FINALIZER, planClaim, planPodClaims, resourceClaims } from "./plan.js";
 
 const templatesResource: GroupVersionResource = { ...resourceClaims, resource: "resourceclaimtemplates" };
 const BY_CLAIM = "boundResourceClaim";
@@ -56,6 +56,8 @@ export function createResourceClaimController(context: ControllerContext): Contr
     plan: planPodClaims,
   });
 
+  /** Names of the claims that were deallocated here, and may still have the finalizer. */
+  const released = new Set<string>();
   const keepers = defineController(context, {
     apiVersion: "resource.k8s.io/v1",
     kind: "ResourceClaim",
@@ -70,6 +72,7 @@ export function createResourceClaimController(context: ControllerContext): Contr
     ],
     observe: async (name, signal) => {
       const object = claims.lister.getByKey(name);
+      if (!object?.metadata?.finalizers?.includes(FINALIZER) || object.status?.allocation !== undefined) released.delete(name);
       if (object === undefined) return undefined;
       const { namespace = "" } = object.metadata ?? {};
       // The cache may lack a pod that has just been given the devices.
@@ -81,9 +84,13 @@ export function createResourceClaimController(context: ControllerContext): Contr
             await context.client.get<corev1.Pod>(resources.pods, { namespace, name: user }, { signal }).catch(ignoring(isNotFound)),
           );
       const pod = (wanted: string): corev1.Pod | undefined => pods.lister.get(namespace, wanted) ?? live.get(wanted);
-      return { object, pod, boundPods: pods.lister.byIndex(BY_CLAIM, name) };
+      return { object, pod, boundPods: pods.lister.byIndex(BY_CLAIM, name), isReleased: released.has(name) };
     },
-    plan: planClaim,
+    plan: (observed) => {
+      const plan = planClaim(observed);
+      if (plan.releases) released.add(objectName(observed.object));
+      return plan;
+    },
   });
   return joinControllers("resource_claim", [makers, keepers]);
 }

@@ -1,10 +1,10 @@
 // Decides about claims of devices: those that pods have made from a template, and those that nobody uses any more.
 //
 // RC1. A claim that was made for a pod is written into the pod's status, and only that one counts.
-// RC2. Devices are given back when the last pod that reserved them is done.
+// RC2. Devices are given back when the last pod that reserved them is done, and the claim then loses its finalizer.
 // RC3. A pod that got its node without the scheduler is added to the users of its allocated claims.
 // Source: pkg/controller/resourceclaim.
-import { defined } from "@lenj/base";
+import { compareStrings, defined } from "@lenj/base";
 import type { GroupVersionResource, KubeObject } from "@lenj/client";
 import { resources } from "@lenj/client";
 import { controllerOf, isPodFinished } from "@lenj/client/object-state";
@@ -13,7 +13,7 @@ import type { corev1, resourcev1 } from "@lenj/proto/k8s";
 
 export const resourceClaims: GroupVersionResource = { group: "resource.k8s.io", version: "v1", resource: "resourceclaims" };
 export const CLAIM_ANNOTATION = "resource.kubernetes.io/pod-claim-name";
-const FINALIZER = "resource.kubernetes.io/delete-protection";
+export const FINALIZER = "resource.kubernetes.io/delete-protection";
 const POD_KIND = { apiVersion: "v1", kind: "Pod" } as const;
 /** Five random letters and a hyphen fit behind it. */
 const baseLengthMax = 57;
@@ -31,6 +31,7 @@ export function planPodClaims({ object: pod, claims, template }: ObservedPodClai
   const problems: string[] = [];
   const statuses: { name: string; resourceClaimName: string }[] = [];
   for (const { name = "", resourceClaimTemplateName } of pod.spec?.resourceClaims ?? []) {
+    if (problems.length > 0) break;
     if (resourceClaimTemplateName === undefined) continue;
     const claim = claims.find(({ metadata }) => metadata?.annotations?.[CLAIM_ANNOTATION] === name);
     if (claim !== undefined) {
@@ -53,10 +54,18 @@ export function planPodClaims({ object: pod, claims, template }: ObservedPodClai
   }
   const known = new Map((pod.status?.resourceClaimStatuses ?? []).map(({ name, resourceClaimName }) => [name, resourceClaimName]));
   const news = statuses.filter(({ name, resourceClaimName }) => known.get(name) !== resourceClaimName);
-  if (news.length > 0) {
-    const body = { status: { resourceClaimStatuses: news } };
-    const because = "the pod's status must list its ResourceClaims";
-    actions.push({ verb: "patch", type: "strategic", subresource: "status", resource: resources.pods, object: pod, body, because });
+  if (news.length > 0 && actions.length + problems.length === 0) {
+    const resourceClaimStatuses = statuses.sort((a, b) => compareStrings(a.name, b.name));
+    actions.push({
+      verb: "patch",
+      type: "apply",
+      fieldManager: "ResourceClaimController",
+      subresource: "status",
+      resource: resources.pods,
+      object: pod,
+      body: { ...POD_KIND, metadata: { name: pod.metadata?.name }, status: { resourceClaimStatuses } },
+      because: "the pod's status must list its ResourceClaims",
+    });
   }
   const [problem] = problems;
   if (problem === undefined) return { actions };
@@ -87,11 +96,13 @@ export interface ObservedClaim {
   readonly pod: (name: string) => corev1.Pod | undefined;
   /** The pods with a node that name the claim. */
   readonly boundPods: readonly corev1.Pod[];
+  /** This controller has deallocated it. Otherwise the finalizer of an unallocated claim may be the scheduler's first step. */
+  readonly isReleased: boolean;
 }
 
 const isDone = (pod: corev1.Pod): boolean => isPodFinished(pod) || (pod.metadata?.deletionTimestamp !== undefined && !pod.spec?.nodeName);
 
-export function planClaim({ object: claim, pod, boundPods }: ObservedClaim): Plan {
+export function planClaim({ object: claim, pod, boundPods, isReleased }: ObservedClaim): Plan & { readonly releases?: boolean } {
   const { finalizers = [], deletionTimestamp, resourceVersion } = claim.metadata ?? {};
   const { reservedFor = [], allocation } = claim.status ?? {};
   const uses = ({ apiGroup = "", resource, name = "", uid }: resourcev1.ResourceClaimConsumerReference): boolean => {
@@ -106,7 +117,7 @@ export function planClaim({ object: claim, pod, boundPods }: ObservedClaim): Pla
   if (remaining.length < reservedFor.length || (isFree && allocation !== undefined)) {
     const { allocation: _, ...rest } = claim.status ?? {};
     // The answer leads back here, for the finalizer.
-    return { status: () => ({ ...(isFree ? rest : claim.status), reservedFor: remaining }) };
+    return { status: () => ({ ...(isFree ? rest : claim.status), reservedFor: remaining }), releases: isFree };
   }
   const unlisted = boundPods
     .filter(
@@ -117,19 +128,14 @@ export function planClaim({ object: claim, pod, boundPods }: ObservedClaim): Pla
     .map(({ metadata }) => ({ resource: "pods", name: metadata?.name ?? "", uid: metadata?.uid ?? "" }));
   if (allocation !== undefined && unlisted.length > 0)
     return { status: () => ({ ...claim.status, reservedFor: [...reservedFor, ...unlisted] }) };
-  // While somebody may still want it the finalizer stays: the scheduler sets it before it allocates.
-  if (isOurs && deletionTimestamp !== undefined && allocation === undefined && remaining.length === 0) {
+  if (isOurs && (isReleased || deletionTimestamp !== undefined) && allocation === undefined && remaining.length === 0) {
     const body = { metadata: { resourceVersion, finalizers: finalizers.filter((name) => name !== FINALIZER) } };
     return { actions: [{ verb: "patch", type: "merge", resource: resourceClaims, object: claim, body, because: "it holds no device" }] };
   }
   const owner = controllerOf(claim);
   const maker = owner?.kind === "Pod" ? pod(owner.name ?? "") : undefined;
   const isLeftOver =
-    remaining.length === 0 &&
-    deletionTimestamp === undefined &&
-    maker?.metadata?.uid === owner?.uid &&
-    maker !== undefined &&
-    isDone(maker);
+    remaining.length === 0 && deletionTimestamp === undefined && maker !== undefined && maker.metadata?.uid === owner?.uid && isDone(maker);
   return isLeftOver
     ? { actions: [{ verb: "delete", resource: resourceClaims, object: claim, because: "the pod that it was created for has terminated" }] }
     : {};

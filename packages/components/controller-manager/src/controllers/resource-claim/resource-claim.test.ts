@@ -67,3 +67,18 @@ it("reserves an allocated claim for a pod that names its node", async () => {
   expect(client.objects<resourcev1.ResourceClaim>(resourceClaims)[0]?.status?.reservedFor).toMatchObject([{ name: "direct" }]);
   await close();
 });
+
+it("takes the finalizer from a claim that it deallocates, but not from one that is about to be allocated", async () => {
+  const { client, pass, close } = await startTestCluster({ controllers: [createResourceClaimController] });
+  const finalizers = ["resource.kubernetes.io/delete-protection"];
+  const claim = (name: string, status: object): resourcev1.ResourceClaim => ({
+    metadata: { namespace: "default", name, finalizers },
+    spec: { devices },
+    status,
+  });
+  const reservedFor = [{ resource: "pods", name: "gone", uid: "gone" }];
+  await client.seed(resourceClaims, claim("new", {}), claim("used", { allocation: {}, reservedFor }));
+  await pass(1_000);
+  expect(client.objects(resourceClaims).map(({ metadata }) => metadata?.finalizers)).toEqual([finalizers, undefined]);
+  await close();
+});

@@ -17,9 +17,14 @@ export function createTokenController(context: ControllerContext): Controller {
   const secrets = context.informers.informer<corev1.Secret>(resources.secrets, { fieldSelector: `type=${TYPE}` });
 
   /** The cache may not know a new account yet, and a Secret must not be deleted for that. */
-  async function liveAccount(namespace: string, name: string, signal: AbortSignal): Promise<corev1.ServiceAccount | undefined> {
+  async function liveAccount(
+    namespace: string,
+    name: string,
+    uid: string | undefined,
+    signal: AbortSignal,
+  ): Promise<corev1.ServiceAccount | undefined> {
     const cached = accounts.lister.get(namespace, name);
-    if (cached !== undefined || name === "") return cached;
+    if ((cached !== undefined && (!uid || cached.metadata?.uid === uid)) || name === "") return cached;
     return client.get<corev1.ServiceAccount>(resources.serviceAccounts, { namespace, name }, { signal }).catch(ignoring(isNotFound));
   }
 
@@ -41,7 +46,7 @@ export function createTokenController(context: ControllerContext): Controller {
       const object = secrets.lister.getByKey(key);
       if (object === undefined || object.metadata?.deletionTimestamp !== undefined) return undefined;
       const { namespace = "", name = "", annotations = {} } = object.metadata ?? {};
-      const account = await liveAccount(namespace, annotations[ACCOUNT_NAME] ?? "", signal);
+      const account = await liveAccount(namespace, annotations[ACCOUNT_NAME] ?? "", annotations[ACCOUNT_UID], signal);
       const sign = ({ metadata }: corev1.ServiceAccount): string =>
         signer.sign({ namespace, serviceAccountName: metadata?.name ?? "", serviceAccountUID: metadata?.uid ?? "", secretName: name });
       return { object, account, rootCA: config.rootCA, sign };

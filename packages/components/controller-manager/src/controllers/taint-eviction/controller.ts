@@ -4,7 +4,7 @@ import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
 import { addNodeIndex } from "../../observe/index-names.js";
-import { planTaintEviction } from "./plan.js";
+import { cancellation, planTaintEviction } from "./plan.js";
 
 export function createTaintEvictionController(context: ControllerContext): Controller {
   const nodes = context.informers.informer<corev1.Node>(resources.nodes);
@@ -12,7 +12,16 @@ export function createTaintEvictionController(context: ControllerContext): Contr
   const podsOf = addNodeIndex(pods);
   /** The deadlines of pods, by uid; those that are gone are forgotten with them. */
   const waiting = new Map<string, number>();
-  pods.addHandler({ onDelete: (pod) => waiting.delete(pod.metadata?.uid ?? "") });
+  const recorder = context.recorder("taint-eviction-controller");
+  pods.addHandler({
+    onDelete: (pod) => {
+      const { namespace = "", name = "", uid = "" } = pod.metadata ?? {};
+      const { type, reason, message } = cancellation(pod);
+      if ((waiting.get(uid) ?? 0) > context.clock.wallMs())
+        recorder.event({ apiVersion: "v1", kind: "Pod", namespace, name }, type, reason, message);
+      waiting.delete(uid);
+    },
+  });
   const taintsOf = (nodeName: string): readonly corev1.Taint[] =>
     (nodes.lister.get(undefined, nodeName)?.spec?.taints ?? []).filter(({ effect }) => effect === "NoExecute");
   const isConcerned = (pod: corev1.Pod): boolean => taintsOf(pod.spec?.nodeName ?? "").length > 0 || waiting.has(pod.metadata?.uid ?? "");

@@ -93,3 +93,16 @@ describe("taint eviction controller", () => {
     await close();
   });
 });
+
+it("says that it cancels the eviction of a pod that goes before its time", async () => {
+  const { client, pass, close } = await startTestCluster({ controllers: [createTaintEvictionController] });
+  await client.seed<corev1.Node>(resources.nodes, { metadata: { name: "n1" }, spec: { taints: [byHand] } });
+  await client.seed(resources.pods, pod([tolerating(30)]));
+  await pass(1_000);
+  await client.delete(resources.pods, { namespace: "shop", name: "a" }, { gracePeriodSeconds: 0 });
+  await pass(1_000);
+  expect(client.objects<corev1.Event>(resources.events).map(({ message, involvedObject }) => [message, involvedObject.uid])).toEqual([
+    ["Cancelling deletion of Pod shop/a", undefined],
+  ]);
+  await close();
+});

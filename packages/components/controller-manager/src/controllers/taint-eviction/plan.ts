@@ -7,8 +7,8 @@
 import { tolerates } from "@lenj/api/node-selection";
 import { formatTime } from "@lenj/apimachinery";
 import { defined } from "@lenj/base";
-import { objectName, resources } from "@lenj/client";
-import type { Action, Plan } from "@lenj/controller-runtime";
+import { objectName, parseObjectName, resources } from "@lenj/client";
+import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
 
 export interface ObservedPodOnNode {
@@ -28,18 +28,26 @@ export interface TaintPlan extends Plan {
 export function planTaintEviction(observed: ObservedPodOnNode): TaintPlan {
   const { object: pod, nowMs } = observed;
   const used = usedTolerations(pod.spec?.tolerations ?? [], observed.taints);
-  if (used === undefined) return evict(pod, "it does not tolerate a NoExecute taint of its node", nowMs);
-  const bounds = used.flatMap(({ tolerationSeconds }) => tolerationSeconds ?? []);
-  if (bounds.length === 0) {
-    const message = `Cancelling deletion of Pod ${objectName(pod)}`;
-    const isCancelled = observed.deadlineMs !== undefined && observed.deadlineMs > nowMs;
-    return { deadlineMs: undefined, events: isCancelled ? [{ type: "Normal", reason: "TaintManagerEviction", message }] : [] };
+  const cancellations = (observed.deadlineMs ?? 0) > nowMs ? [cancellation(pod)] : [];
+  if (used === undefined) {
+    const plan = evict(pod, "it does not tolerate a NoExecute taint of its node", nowMs);
+    return { ...plan, events: [...cancellations, ...(plan.events ?? [])] };
   }
+  const bounds = used.flatMap(({ tolerationSeconds }) => tolerationSeconds ?? []);
+  if (bounds.length === 0) return { deadlineMs: undefined, events: cancellations };
   const seconds = Math.max(0, Math.min(...bounds));
   const deadlineMs = observed.deadlineMs ?? nowMs + seconds * 1_000;
   if (deadlineMs > nowMs) return { deadlineMs, requeueAfterMs: deadlineMs - nowMs };
   // The deadline is kept, so that a failed eviction is retried without another wait.
   return { ...evict(pod, `it tolerates the taints of its node for ${seconds} s, which have passed`, nowMs), deadlineMs };
+}
+
+export const cancellation = (pod: corev1.Pod): PlannedEvent => eventAbout(pod, "Cancelling deletion of");
+
+/** As upstream, it names the pod without its UID, so `kubectl describe` does not show it. */
+function eventAbout(pod: corev1.Pod, verb: string): PlannedEvent {
+  const about = { apiVersion: "v1", kind: "Pod", object: { metadata: parseObjectName(objectName(pod)) } };
+  return { about, type: "Normal", reason: "TaintManagerEviction", message: `${verb} Pod ${objectName(pod)}` };
 }
 
 /** The first toleration that fits each NoExecute taint; undefined: one has none. */
@@ -63,7 +71,7 @@ function evict(pod: corev1.Pod, because: string, nowMs: number): TaintPlan {
   return {
     deadlineMs: undefined,
     actions: isMarked === true ? [remove] : [mark, remove],
-    events: [{ type: "Normal", reason: "TaintManagerEviction", message: `Marking for deletion Pod ${objectName(pod)}` }],
+    events: [eventAbout(pod, "Marking for deletion")],
   };
 }
 

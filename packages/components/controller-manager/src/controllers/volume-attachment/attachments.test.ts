@@ -6,7 +6,7 @@ import { createVolumeAttachmentController } from "./controller.js";
 
 const key = (name: string) => ({ namespace: "default", name });
 const node = (name: string): corev1.Node => ({
-  metadata: { name },
+  metadata: { name, annotations: { "volumes.kubernetes.io/controller-managed-attach-detach": "true" } },
   status: { conditions: [{ type: "Ready", status: "True" }] },
 });
 const pod = (name: string, nodeName: string): corev1.Pod => ({
@@ -150,4 +150,14 @@ it("a VolumeAttributesClass stays while a volume has it", async () => {
   await pass(1_000);
   expect(client.objects(resource)).toEqual([]);
   await close();
+});
+
+it("attaches nothing to a node that does not ask for it", async () => {
+  const cluster = await start();
+  await cluster.client.patch(resources.nodes, { name: "n2" }, { type: "merge", body: { metadata: { annotations: null } } });
+  await cluster.client.seed(resources.pods, pod("b", "n2"));
+  await cluster.client.delete(resources.pods, key("a"), { gracePeriodSeconds: 0 });
+  await cluster.pass(20_000);
+  expect(attachments(cluster)).toEqual([]);
+  await cluster.close();
 });

@@ -20,6 +20,8 @@ import {
   waitKey,
 } from "./plan.js";
 
+/** Without it, a node attaches its volumes by itself. */
+const MANAGED = "volumes.kubernetes.io/controller-managed-attach-detach";
 const BY_NODE = "attachedTo";
 const BY_VOLUME = "persistentVolume";
 const BY_CLAIM = "attachedClaim";
@@ -85,7 +87,7 @@ export function createVolumeAttachmentController(context: ControllerContext): Co
 
   function observe(name: string): ObservedNodeVolumes | undefined {
     const node = nodes.lister.getByKey(name) ?? lost.get(name);
-    const users = node === undefined ? [] : [...usersOn(name)];
+    const users = node?.metadata?.annotations?.[MANAGED] === undefined ? [] : [...usersOn(name)];
     const wanted = users.map(([volume, its]) => ({ volume, pods: its, blockedBy: findBlockers(volume, name) }));
     const state = { object: node ?? { metadata: { name } }, wanted, attachments: attachments.lister.byIndex(BY_NODE, name) };
     const history = ledger.record(name, {
@@ -139,5 +141,14 @@ function isTerminated(pod: corev1.Pod): boolean {
 /** What of a node decides on its volumes; its heartbeats do not. */
 function stateOf(node: corev1.Node | undefined): string {
   const { volumesInUse, volumesAttached } = node?.status ?? {};
-  return node === undefined ? "" : JSON.stringify([objectName(node), node.spec?.taints, isReady(node), volumesInUse, volumesAttached]);
+  return node === undefined
+    ? ""
+    : JSON.stringify([
+        objectName(node),
+        node.metadata?.annotations?.[MANAGED],
+        node.spec?.taints,
+        isReady(node),
+        volumesInUse,
+        volumesAttached,
+      ]);
 }

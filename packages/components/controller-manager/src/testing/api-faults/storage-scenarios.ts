@@ -1,7 +1,7 @@
 // Scenarios for the controllers of volumes and devices.
 import { type GroupVersionResource, resources } from "@lenj/client";
 import { snapshotResources, snapshotVersion, type VolumeSnapshot } from "../../controllers/volume-snapshots/kinds.js";
-import { all, define, inDefault, node, patch, pod, remove, type Scenario, type Step, seed } from "./scenario.js";
+import { all, define, inDefault, node, patch, pod, ready, remove, type Scenario, type Step, seed } from "./scenario.js";
 
 const { pods, resourceClaims, persistentVolumes: volumes, persistentVolumeClaims: claims } = resources;
 const attributesClasses = { group: "storage.k8s.io", version: "v1", resource: "volumeattributesclasses" };
@@ -34,6 +34,11 @@ const protection = (resource: GroupVersionResource, name: string, step: Step): S
   later: step,
 });
 const userOfData = pod("web", {}, { nodeName: "n1", volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data" } }] });
+const managedNode = seed(
+  resources.nodes,
+  { name: "n1", annotations: { "volumes.kubernetes.io/controller-managed-attach-detach": "true" } },
+  { status: ready() },
+);
 const attach: Step = async (server) => {
   for (const { metadata } of server.objects(resources.volumeAttachments))
     await patch(resources.volumeAttachments, metadata?.name ?? "", { status: { attached: true } })(server);
@@ -108,7 +113,7 @@ export const storageScenarios: Readonly<Record<string, Scenario>> = {
   attachdetach: {
     others: attach,
     steps: [
-      all(node("n1"), seed(resources.csiDrivers, { name: csi.driver }, { spec: { attachRequired: true } }), boundPair, userOfData),
+      all(managedNode, seed(resources.csiDrivers, { name: csi.driver }, { spec: { attachRequired: true } }), boundPair, userOfData),
       remove(pods, "default/web"),
     ],
     later: userOfData,
