@@ -2,12 +2,12 @@
 import { edit, type Fields, type Operation, patch, type Request, remove } from "../scenario.js";
 import type { Dice, Family } from "./dice.js";
 import { claimSpec, container, create, kinds, labels, ownerOf, pathOf } from "./objects.js";
-import { certificateRequest, eviction } from "./subresources.js";
+import { certificateRequest } from "./subresources.js";
 import { hold, release } from "./verbs.js";
 import { cascade, podMoves, ready, readyNode, reap } from "./workloads.js";
 
 export const pod = (name: string, spec: Fields = {}): Request => create(kinds.pod, name, { metadata: { labels }, spec });
-const requesting = (cpu: string): Fields => ({ containers: [{ ...container, resources: { requests: { cpu } } }] });
+export const requesting = (cpu: string): Fields => ({ containers: [{ ...container, resources: { requests: { cpu } } }] });
 
 export function family(weight: number, operationsOf: (dice: Dice) => Operation[], setup: readonly Request[] = []): Family {
   return { mode: "controllers", weight, generate: (dice) => ({ setup: [readyNode("a"), ...setup], operations: operationsOf(dice) }) };
@@ -60,27 +60,6 @@ export const garbage = family(2, (dice) => {
     () => dice.pick(create(kinds.secret, "a", owned(dice.pick("a", "absent"))), create(kinds.clusterRole, "a", owned("a"))),
   );
   return [...graph, ...moves];
-});
-
-export const disruptions = family(1, (dice) => {
-  const spec = (): Fields => ({
-    minAvailable: null,
-    maxUnavailable: null,
-    [dice.pick("minAvailable", "maxUnavailable")]: dice.pick<unknown>(0, 1, "50%"),
-  });
-  const moves = dice.moves(
-    5,
-    ...podMoves(dice),
-    () => eviction("$pod(0)"),
-    () => patch(pathOf(kinds.budget), { spec: spec() }),
-    () => pod("stray"),
-  );
-  return [
-    create(dice.pick(kinds.replicaSet, kinds.deployment), "a", { spec: { replicas: 3 } }),
-    ready,
-    create(kinds.budget, "a", { spec: spec() }),
-    ...moves,
-  ];
 });
 
 export const quotas = family(1, (dice) => {
@@ -189,12 +168,3 @@ export const namespaceDeletion = family(0.5, (dice) => {
   const content = [create(kinds.configMap, "a", dice.pick<Fields>({}, hold)), create(dice.pick(kinds.secret, kinds.service, kinds.claim))];
   return [...content, remove("/api/v1/namespaces/$ns"), wait, create(kinds.secret, "late")];
 });
-
-export const autoscalers = family(0.5, (dice) => [
-  create(kinds.deployment, dice.pick("a", "a", "b"), { spec: { replicas: dice.pick(0, 1, 4) } }),
-  create(kinds.autoscaler, "a", { spec: { minReplicas: 2 } }),
-  // The first reconcile comes after one period of 15 seconds.
-  { waitMs: 16_000 },
-]);
-
-export const clusterFamilies = { services, garbage, quotas, volumes, scheduling, accounts, namespaceDeletion };
