@@ -95,3 +95,12 @@ it("tries all nodes if an extender refuses the nominated one, and binds by itsel
   await loop.pass(0);
   expect(loop.read("p")?.spec?.nodeName).toBe("n2");
 });
+
+it("leaves a lesser pod its nomination while the victims that both need are already terminating", async () => {
+  loop = await start(["n1"]);
+  for (const [name, priority] of Object.entries({ low: 1, middle: 2, high: 3 })) {
+    await loop.client.seed(resources.pods, pod(name, priority));
+    await loop.pass(2_000);
+  }
+  expect(["middle", "high"].map((name) => loop.read(name)?.status?.nominatedNodeName)).toEqual(["n1", "n1"]);
+});

@@ -66,7 +66,8 @@ export class Preemptor {
     const eviction = { victims: new Map(plan.victims.map((victim) => [objectName(victim), victim.metadata?.uid])), isBeingWritten: true };
     this.#evictions.set(key, eviction);
     this.#tasks.run(`preempt for ${key}`, async () => {
-      await this.#releaseLesser(pod, plan.node);
+      // As upstream, a pod that evicts nobody takes no nomination away.
+      if (plan.victims.some(({ metadata }) => metadata?.deletionTimestamp === undefined)) await this.#releaseLesser(pod, plan.node);
       const areGoing = await Promise.all(plan.victims.map((victim) => this.#evict(pod, plan.node, victim, cause)));
       eviction.isBeingWritten = false;
       if (eviction.victims.size === 0 || areGoing.includes(false)) this.#settle(key, eviction, areGoing.includes(false));

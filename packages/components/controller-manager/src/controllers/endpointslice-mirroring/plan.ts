@@ -9,6 +9,7 @@ import { controllerOf } from "@lenj/client/object-state";
 import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
 import { isSameJSON } from "../../core/canonical-json.js";
+import { changed } from "../../core/changed.js";
 import { controllerReference } from "../../core/owner.js";
 import { sortSlicePorts } from "../endpoints/port-order.js";
 import { repackSubsets } from "../endpoints/subsets.js";
@@ -51,7 +52,7 @@ export function planMirror(observed: ObservedEndpoints): Plan {
     if (current === undefined) missing.push(wanted);
     else {
       spare.delete(current);
-      if (!isSameSlice(current, wanted)) actions.push(replacement(current, wanted));
+      if (!isSameSlice(current, wanted)) actions.push(replacement(current, changed(wanted, { metadata: { generateName: null } })));
     }
   }
   for (const wanted of missing) {
@@ -128,13 +129,13 @@ function isSameSlice(current: discoveryv1.EndpointSlice, wanted: discoveryv1.End
   );
 }
 
+/** As upstream, nothing that others added to the slice stays. */
 function replacement(current: discoveryv1.EndpointSlice, wanted: discoveryv1.EndpointSlice): Action {
-  const { labels, annotations, ownerReferences } = wanted.metadata ?? {};
-  const metadata = { ...current.metadata, labels, annotations, ownerReferences } as corev1.Endpoints["metadata"];
+  const { name = "", resourceVersion = "" } = current.metadata ?? {};
   return {
     verb: "update",
     resource: resources.endpointSlices,
-    object: { ...wanted, ...(metadata !== undefined && { metadata }) },
+    object: changed(wanted, { metadata: { name, resourceVersion } }),
     because: "the Endpoints object changed",
   };
 }

@@ -33,15 +33,19 @@ export function createPersistentVolumeBinder(context: ControllerContext): Contro
     resource: resources.persistentVolumeClaims,
     watches: [
       watch(claims, itself),
-      watch(volumes, (volume) => [
-        ...claims.lister.byIndex(BY_VOLUME, objectName(volume)).map(objectName),
-        ...(volume.spec?.claimRef === undefined
-          ? claims.lister
-              .list()
-              .filter((claim) => isWaiting(claim) && storageClassOf(claim) === storageClassOf(volume))
-              .map(objectName)
-          : [claimNameOf(volume)]),
-      ]),
+      watch(
+        volumes,
+        (volume) => [
+          ...claims.lister.byIndex(BY_VOLUME, objectName(volume)).map(objectName),
+          ...(volume.spec?.claimRef === undefined
+            ? claims.lister
+                .list()
+                .filter((claim) => isWaiting(claim) && storageClassOf(claim) === storageClassOf(volume))
+                .map(objectName)
+            : [claimNameOf(volume)]),
+        ],
+        { predicate: (_, after) => after?.metadata?.deletionTimestamp === undefined || after.spec?.claimRef !== undefined },
+      ),
       watch(classes, () => claims.lister.list().filter(isWaiting).map(objectName)),
       watch(pods),
     ],

@@ -1,10 +1,14 @@
 // ResourceQuota controller: gives back to quotas what is gone, and counts for new ones what is there.
-import { type Amounts, addAmounts, parseAmounts, quotaRulesOf, usageInQuota } from "@lenj/api/quota";
+//
+// As upstream, it recounts only when a quota's limits change, when an object goes or its usage changes, and periodically. What the API
+// server booked for a create that then failed stays booked until one of those.
+import { type Amounts, addAmounts, formatAmounts, parseAmounts, quotaRulesOf, usageInQuota } from "@lenj/api/quota";
 import { startDeadline } from "@lenj/base";
-import { type Informer, type KubeObject, objectName, qualifiedResource, resources } from "@lenj/client";
+import { type GroupVersionResource, type Informer, type KubeObject, objectName, qualifiedResource, resources } from "@lenj/client";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
+import { isSameJSON } from "../../core/canonical-json.js";
 import type { CatalogEntry } from "../../core/resource-catalog.js";
 import { metadataOnly } from "../../observe/metadata-only.js";
 import { freesRoom, isSettled, planQuota } from "./plan.js";
@@ -17,6 +21,8 @@ const SYNC_WAIT_MS = 5_000;
 /** What counts more than their number, so that they are needed whole. */
 const whole = [resources.pods, resources.services, resources.persistentVolumeClaims];
 
+type Scoped = Partial<Record<"activeDeadlineSeconds" | "volumeAttributesClassName" | "currentVolumeAttributesClassName", unknown>>;
+
 interface Count {
   readonly counted: Amounts;
   readonly unlisted: string[];
@@ -25,7 +31,20 @@ interface Count {
 export function createResourceQuotaController(context: ControllerContext): Controller {
   const { informers, clock } = context;
   const quotas = informers.informer<corev1.ResourceQuota>(resources.resourceQuotas);
-  const quotasBeside = ({ metadata }: KubeObject): string[] => quotas.lister.list(metadata?.namespace).map(objectName);
+  const quotasCounting = (resource: GroupVersionResource, { metadata }: KubeObject): string[] =>
+    quotas.lister
+      .list(metadata?.namespace)
+      .filter(({ spec }) => Object.keys(spec?.hard ?? {}).some(quotaRulesOf(resource).counts))
+      .map(objectName);
+  const changesUsage = (resource: GroupVersionResource, before: KubeObject | undefined, after: KubeObject | undefined): boolean => {
+    if (before === undefined || after === undefined) return after === undefined;
+    // These fields decide the scopes.
+    const stateOf = (object: KubeObject & { readonly spec?: Scoped; readonly status?: Scoped }): unknown => [
+      formatAmounts(quotaRulesOf(resource).usage(object, clock.wallMs())),
+      [object.spec?.activeDeadlineSeconds, object.spec?.volumeAttributesClassName, object.status?.currentVolumeAttributesClassName],
+    ];
+    return !isSameJSON(stateOf(before), stateOf(after));
+  };
   const caches = new Map<string, Informer<KubeObject>>(
     whole.map((resource) => [qualifiedResource(resource), informers.informer<KubeObject>(resource)]),
   );
@@ -56,9 +75,9 @@ export function createResourceQuotaController(context: ControllerContext): Contr
     if (caches.get(id) !== cache) {
       caches.set(id, cache);
       const onChange = (object: KubeObject): void => {
-        for (const name of quotasBeside(object)) loop.queue.addAfter(name, BATCH_MS);
+        for (const name of quotasCounting(gvr, object)) loop.queue.addAfter(name, BATCH_MS);
       };
-      cache.addHandler({ onAdd: onChange, onDelete: onChange });
+      cache.addHandler({ onDelete: onChange });
       informers.start();
     }
     if (cache.hasSynced) return cache;
@@ -97,7 +116,15 @@ export function createResourceQuotaController(context: ControllerContext): Contr
     apiVersion: "v1",
     kind: "ResourceQuota",
     workers: 5,
-    watches: [watch(quotas, itself), ...[...caches.values()].map((cache) => watch(cache, quotasBeside, { batchMs: BATCH_MS }))],
+    watches: [
+      watch(quotas, itself, { predicate: (before, after) => before === undefined || !isSameJSON(before.spec, after?.spec) }),
+      ...whole.map((resource) =>
+        watch(informers.informer<KubeObject>(resource), (object) => quotasCounting(resource, object), {
+          predicate: (before, after) => changesUsage(resource, before, after),
+          batchMs: BATCH_MS,
+        }),
+      ),
+    ],
     observe: async (name, signal) => {
       const object = quotas.lister.getByKey(name);
       if (object === undefined) return undefined;

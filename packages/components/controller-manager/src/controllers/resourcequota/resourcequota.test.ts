@@ -44,7 +44,7 @@ describe("resource quota controller", () => {
       metadata,
       spec: { devices: { requests: [{ name: "r", exactly: { deviceClassName: "fast", count: 5 } }] } },
     });
-    await cluster.pass(1_000);
+    await cluster.pass(RECOUNT_MS);
     expect(used()).toEqual({ [name]: "5" });
     await client.delete(claims, metadata);
     await cluster.pass(2_000);
@@ -98,6 +98,22 @@ describe("resource quota controller", () => {
     await close();
   });
 
+  it("keeps what was booked for a failed create until a pod ends", async () => {
+    const { client, pass, close } = await startTestCluster({ controllers: [createResourceQuotaController] });
+    const quota = () => client.objects<corev1.ResourceQuota>(resources.resourceQuotas)[0];
+    const [metadata, hard] = [{ namespace: "shop", name: "a" }, { pods: "2" }];
+    await client.seed(resources.pods, { metadata });
+    await client.seed(resources.resourceQuotas, { metadata, spec: { hard } });
+    await pass(1_000);
+    await client.update(resources.resourceQuotas, { ...quota(), status: { hard, used: hard } }, { subresource: "status" });
+    await pass(60_000);
+    expect(quota()?.status?.used).toEqual({ pods: "2" });
+    await client.patch(resources.pods, metadata, { type: "merge", body: { status: { phase: "Failed" } } }, { subresource: "status" });
+    await pass(1_000);
+    expect(quota()?.status?.used).toEqual({ pods: "0" });
+    await close();
+  });
+
   it("follows a resource whose informer was stopped, as when its CRD is deleted and created again", async () => {
     const { client, context, pass, close } = await startTestCluster({ controllers: [createResourceQuotaController] });
     const metadata = { namespace: "shop", name: "q" };
@@ -123,7 +139,7 @@ describe("resource quota controller", () => {
     expect(status()).toEqual({ hard, used: { pods: "0", secrets: "1", "count/deployments.apps": "0" } });
     await client.seed(resources.pods, { metadata: metadata("p") });
     await client.seed(resources.deployments, { metadata: metadata("d") });
-    await cluster.pass(1_000);
+    await cluster.pass(RECOUNT_MS);
     expect(status()?.used).toMatchObject({ pods: "1", "count/deployments.apps": "1" });
     await client.delete(resources.pods, metadata("p"));
     await client.delete(resources.secrets, metadata("a"));

@@ -162,9 +162,16 @@ export const accounts = family(1, (dice) => {
   return [create(kinds.serviceAccount), ...moves];
 });
 
-export const namespaceDeletion = family(0.5, (dice) => {
-  // The namespace controller starts 5 seconds after the deletion.
-  const wait = { waitMs: 8_000 };
-  const content = [create(kinds.configMap, "a", dice.pick<Fields>({}, hold)), create(dice.pick(kinds.secret, kinds.service, kinds.claim))];
-  return [...content, remove("/api/v1/namespaces/$ns"), wait, create(kinds.secret, "late")];
-});
+/** Upstream starts 5 seconds after the deletion, and looks again 8 seconds after it has met a finalizer. So only the end is compared. */
+export const namespaceDeletion: Family = {
+  mode: "controllers",
+  weight: 0.5,
+  generate: (dice) => ({
+    setup: [
+      create(kinds.configMap, "a", dice.pick<Fields>({}, hold)),
+      create(dice.pick(kinds.secret, kinds.service, kinds.claim)),
+      remove("/api/v1/namespaces/$ns"),
+    ],
+    operations: [{ waitMs: 20_000 }, create(kinds.secret, "late")],
+  }),
+};

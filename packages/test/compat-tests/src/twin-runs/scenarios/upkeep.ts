@@ -87,7 +87,7 @@ export const mirroring = family(1, (dice) => {
     [dice.pick("addresses", "addresses", "notReadyAddresses")]: [
       { ip: dice.pick("192.0.2.1", "192.0.2.2", "2001:db8::1"), ...dice.some({ hostname: "h", nodeName: "$ns-a" }) },
     ],
-    ports: dice.pick(
+    ports: dice.pick<unknown>(
       null,
       [{ port: 80 }],
       [{ port: 80 }],
