@@ -219,6 +219,7 @@ export class Supervisor extends LabSupervisor {
 export const fabricProcesses = ["gateway/proxy", "ingress"] as const;
 
 function processEnvironment(): NodeJS.ProcessEnv {
-  const { PATH = "/usr/sbin:/usr/bin:/sbin:/bin", TZ = "UTC" } = process.env;
-  return { PATH, HOME: "/root", TZ };
+  const { PATH = "/usr/sbin:/usr/bin:/sbin:/bin" } = process.env;
+  // As on kind, whatever the user's zone is. CronJobs without `timeZone` depend on it.
+  return { PATH, HOME: "/root", TZ: "UTC" };
 }

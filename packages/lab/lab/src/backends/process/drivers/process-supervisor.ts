@@ -85,10 +85,10 @@ export class ProcessSupervisor extends LabSupervisor implements NodeFreezer {
   protected commandOf({ host, kind }: ProcessSpec, program: string, args: string[]): Command {
     if (!this.isPoweredOn(host)) throw new Error(`Cannot start anything on ${host}: it is powered off`);
     // Not the whole environment: the store would read the user's ETCD_* variables, and gRPC their proxy.
-    const { PATH, TZ = "UTC", TMPDIR, LD_LIBRARY_PATH } = process.env;
+    const { PATH, TMPDIR, LD_LIBRARY_PATH } = process.env;
     const env = {
       PATH,
-      TZ,
+      TZ: "UTC",
       TMPDIR,
       LD_LIBRARY_PATH,
       ...allocatorEnvironmentOf(kind),
