@@ -12,6 +12,7 @@ import { type CelType, typeNames } from "./types.js";
 
 export interface Environment {
   readonly variables: ReadonlyMap<string, CelType>;
+  readonly hasBindings: boolean;
   /** The types that expressions can name or construct. */
   typeNamed(name: string): CelType | undefined;
   overloads(name: string): readonly Overload[] | undefined;
@@ -34,14 +35,20 @@ export interface EnvironmentOptions {
   readonly variables: Readonly<Record<string, CelType>>;
   /** Object types that expressions can construct. */
   readonly types?: readonly CelType[];
+  /** Whether there is the macro `cel.bind(name, value, body)`. */
+  readonly hasBindings?: boolean;
   /** Like `types`, for an open-ended set of names. */
   readonly typeNamed?: (name: string) => CelType | undefined;
 }
 
-export function createEnvironment(library: Library, { variables, types = [], typeNamed }: EnvironmentOptions): Environment {
+export function createEnvironment(
+  library: Library,
+  { variables, types = [], typeNamed, hasBindings = false }: EnvironmentOptions,
+): Environment {
   const own = new Map(types.map((type) => [type.name, type]));
   return {
     variables: new Map(Object.entries(variables)),
+    hasBindings,
     typeNamed: (name) => own.get(name) ?? typeNames.get(name) ?? typeNamed?.(name),
     overloads: (name) => library.get(name),
   };

@@ -11,6 +11,7 @@ export { escapeName } from "./field-names.js";
 export { LazyObject, toValue } from "./json-data.js";
 export { FormatValue } from "./library/format-value.js";
 export { parseRequestURL } from "./library/request-url.js";
+export { parseSchemaDuration } from "./library/time.js";
 export { isInt64 } from "./numbers.js";
 export { global, member, type Overload } from "./overload.js";
 export { callCostMax, compile, type Program } from "./program.js";

@@ -6,7 +6,7 @@
 import { equalJSON } from "@lenj/base";
 import { CelError } from "./errors.js";
 import { escapeName, unescapeName } from "./field-names.js";
-import { parseDuration, parseTimestamp } from "./library/time.js";
+import { parseSchemaDuration, parseTimestamp } from "./library/time.js";
 import { UInt } from "./numbers.js";
 import { type CelType, dynType } from "./types.js";
 import { CelObject, isEqual, ListValue, MapValue, type Value } from "./values.js";
@@ -42,7 +42,7 @@ export function toValue(data: unknown, type: CelType = dynType): Value {
     case "timestamp":
       return timeOf(data as string);
     case "duration":
-      return parseDuration(data as string) ?? fail(`Invalid duration ${String(data)}`);
+      return parseSchemaDuration(data as string) ?? fail(`Invalid duration ${String(data)}`);
     case "bytes":
       return Uint8Array.from(atob(data as string), (char) => char.charCodeAt(0));
     default:

@@ -35,7 +35,7 @@ export interface Program {
 
 /** Throws CelCompileError, whose message shows each mistake in its place. */
 export function compile(source: string, environment: Environment): Program {
-  const expr = parseExpression(source);
+  const expr = parseExpression(source, environment.hasBindings);
   const mistakes = checkExpression(expr, environment);
   if (mistakes.length === 0) mistakes.push(...validateLiterals(expr));
   if (mistakes.length > 0) throw compileError(source, mistakes);

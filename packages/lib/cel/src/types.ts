@@ -28,6 +28,8 @@ export interface CelType {
   readonly fields?: ReadonlyMap<string, CelType>;
   /** Characters of a text, elements of a list, entries of a map. */
   readonly maxElements?: number;
+  /** Of a map: `map.key` has the size of a value. Without this, only `map["key"]` has. */
+  readonly sizesSelections?: boolean;
   /** The shortest JSON text of a value. */
   readonly minBytes?: number;
   /** How lists of a schema compare and add up when they are sets or maps; the keys are those of its elements. */

@@ -21,15 +21,22 @@ export interface AuthorizerQuestion {
 export interface AuthorizerDecision {
   readonly isAllowed: boolean;
   readonly reason: string;
-  readonly error?: string;
+  readonly error?: string | undefined;
 }
 
 /** Evaluation does not wait: whoever must ask elsewhere throws an error of its own here, finds out, and evaluates again. */
 export type Decide = (question: AuthorizerQuestion) => AuthorizerDecision;
 
-/** The value for a variable of type `Authorizer`. */
-export function authorizerValue(decide: Decide): CelObject {
-  return new Question(parseType("Authorizer"), decide, {});
+export const authorizerTypes = { authorizer: parseType("Authorizer"), "authorizer.requestResource": parseType("ResourceCheck") };
+
+export type AuthorizerVariables = Readonly<Record<keyof typeof authorizerTypes, CelObject>>;
+
+/** `request`: what the request is addressed to. */
+export function authorizerVariables(decide: Decide, request: Partial<AuthorizerQuestion>): AuthorizerVariables {
+  return {
+    authorizer: new Question(parseType("Authorizer"), decide, {}),
+    "authorizer.requestResource": new Question(parseType("ResourceCheck"), decide, request),
+  };
 }
 
 class Question extends CelObject {

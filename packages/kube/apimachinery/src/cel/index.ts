@@ -28,8 +28,14 @@ export {
   toValue,
   type Value,
 } from "@lenj/cel";
-export { type AuthorizerDecision, type AuthorizerQuestion, authorizerValue } from "./authorizer.js";
+export {
+  type AuthorizerDecision,
+  type AuthorizerQuestion,
+  type AuthorizerVariables,
+  authorizerTypes,
+  authorizerVariables,
+} from "./authorizer.js";
 export { createDeviceEnvironment } from "./device-type.js";
-export { createEnvironment } from "./environment.js";
-export { checkObjectTypes, mutationTypes } from "./mutation-types.js";
-export { requestType } from "./request-type.js";
+export { createEnvironment, createMutationEnvironment } from "./environment.js";
+export { checkObjectTypes } from "./mutation-types.js";
+export { namespaceType, requestType } from "./request-type.js";

@@ -3,11 +3,11 @@ import {
   checkObjectTypes,
   compile,
   createEnvironment,
+  createMutationEnvironment,
   intType,
   ListValue,
   listType,
   MapValue,
-  mutationTypes,
   OptionalValue,
   parseType,
   stringType,
@@ -145,7 +145,7 @@ describe("compile()", () => {
 });
 
 describe("objects that expressions make", () => {
-  const changing = createEnvironment({ variables: { object: parseType("dyn") }, typeNamed: mutationTypes });
+  const changing = createMutationEnvironment({ variables: { object: parseType("dyn") } });
   const run = (source: string): Value => {
     const { value, error } = compile(source, changing).evaluate({ object: { spec: { replicas: 1 } } });
     if (error !== undefined) throw error;
@@ -167,4 +167,12 @@ describe("objects that expressions make", () => {
     expect(() => compile("JSONPatch{path: 1}", changing)).toThrow("expected type of field 'path' is 'string' but provided type is 'int'");
     expect(() => compile("Other{}", changing)).toThrow("undeclared reference to 'Other'");
   });
+});
+
+it("formats the members of lists and maps as literals", () => {
+  expect(run("'%s and %s'.format([['a', 'b'], {'k': [1.5]}])")).toBe('["a", "b"] and {"k":[1.500000]}');
+});
+
+it("has jsonpatch.escapeKey() only for mutations", () => {
+  expect(mistakes("jsonpatch.escapeKey('a')")).toContain("undeclared reference to 'jsonpatch'");
 });

@@ -234,7 +234,7 @@ class Estimator {
       if (step === "@items") type = type?.kind === "list" ? type.params[0] : undefined;
       else if (step === "@values") type = type?.kind === "map" ? type.params[1] : undefined;
       else if (step === "@keys") type = type?.kind === "map" ? type.params[0] : undefined;
-      else type = type?.fields?.get(step);
+      else type = type?.sizesSelections === true ? type.params[1] : type?.fields?.get(step);
     }
     return type?.maxElements === undefined ? undefined : { min: 0, max: type.maxElements };
   }

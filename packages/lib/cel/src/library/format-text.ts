@@ -119,10 +119,19 @@ function textOf(value: Value): string {
   if (value instanceof TimestampValue) return formatTimestamp(value);
   if (value instanceof DurationValue) return `${Number(value.nanoseconds) / 1e9}s`;
   if (value instanceof TypeValue) return value.of.name;
-  if (value instanceof ListValue) return `[${[...value].map(textOf).join(", ")}]`;
+  if (value instanceof ListValue) return `[${[...value].map(literalOf).join(", ")}]`;
   if (value instanceof MapValue) {
-    const entries = [...value.keys()].map((key) => `${textOf(key)}: ${textOf(value.get(key) as Value)}`);
+    const entries = [...value.keys()].map((key) => `${literalOf(key)}:${literalOf(value.get(key) as Value)}`);
     return `{${entries.sort().join(", ")}}`;
   }
   throw refuse(clauses["s"] as Clause, typeOf(value));
+}
+
+/** Kubernetes has version 2 of the strings extension, which shows the members of lists and maps as CEL literals. */
+function literalOf(value: Value): string {
+  if (typeof value === "number") return Number.isFinite(value) ? value.toFixed(precisionDefault) : `"${formatDouble(value)}"`;
+  const text = textOf(value);
+  if (typeof value === "string" || value instanceof Uint8Array) return `${typeof value === "string" ? "" : "b"}${JSON.stringify(text)}`;
+  if (value instanceof TimestampValue) return `timestamp("${text}")`;
+  return value instanceof DurationValue ? `duration("${text}")` : text;
 }

@@ -140,9 +140,6 @@ export const textFunctions: readonly Overload[] = [
   member("substring", "string_substring_int_int", "string, int, int -> string", substring),
   member("trim", "string_trim", "string -> string", (text: string) => text.replace(edgeSpace, "")),
   member("format", "string_format", "string, list(dyn) -> string", (text: string, args: ListValue) => formatText(text, [...args])),
-  global("jsonpatch.escapeKey", "string_jsonpatch_escapeKey_string", "string -> string", (key: string) =>
-    key.replaceAll("~", "~0").replaceAll("/", "~1"),
-  ),
   global(
     "strings.quote",
     "strings_quote",

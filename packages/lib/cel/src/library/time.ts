@@ -18,6 +18,28 @@ export function parseDuration(text: string): DurationValue | undefined {
   return attempt(() => new DurationValue(parseDurationNs(text)));
 }
 
+/** For each unit of the OpenAPI format `duration`, its names and its nanoseconds. */
+const unitWords: readonly (readonly [RegExp, bigint])[] = [
+  [/^(ns$|nano)/, 1n],
+  [/^([u\u00b5]s$|micro)/, 1_000n],
+  [/^(ms$|milli)/, 1_000_000n],
+  [/^(s$|sec)/, second],
+  [/^(m$|min)/, 60n * second],
+  [/^(hr?$|hour)/, 3_600n * second],
+  [/^(d$|day)/, 86_400n * second],
+  [/^(wk?$|week)/, 604_800n * second],
+];
+
+/** Go's form, or numbers with unit words, such as "2 days". Source: k8s.io/kube-openapi pkg/validation/strfmt. */
+export function parseSchemaDuration(text: string): DurationValue | undefined {
+  const parts = [...text.toLowerCase().matchAll(/(\d+)\s*([a-z\u00b5]+)/g)].flatMap(([, count = "", unit = ""]) =>
+    unitWords.flatMap(([names, nanoseconds]) => (names.test(unit) ? BigInt(count) * nanoseconds : [])),
+  );
+  return (
+    parseDuration(text) ?? (parts.length === 0 ? undefined : attempt(() => new DurationValue(parts.reduce((sum, part) => sum + part))))
+  );
+}
+
 const rfc3339 = /^(\d{4})-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)(?:[.,](\d+))?(Z|[+-]\d\d:\d\d)$/;
 
 /** Undefined for texts that are no time; times out of range throw. */

@@ -15,13 +15,18 @@ export class MacroError extends Error {
 type Macro = (build: Builder, node: Call & { target: Expr }) => Expr;
 
 /** Undefined when the call is an ordinary one. */
-export function expandMacro(node: Call): Expr | undefined {
+export function expandMacro(node: Call, hasBindings: boolean): Expr | undefined {
   const build = new Builder(node.offset);
   if (node.target === undefined) {
     if (node.name !== "has" || node.args.length !== 1) return undefined;
     const arg = node.args[0] as Expr;
     if (arg.kind !== "select" || arg.isOptional) throw new MacroError(arg.offset, "invalid argument to has() macro");
     return { kind: "select", offset: node.offset, operand: arg.operand, field: arg.field, isTest: true, isOptional: false };
+  }
+  if (hasBindings && node.name === "bind" && node.args.length === 3 && node.target.kind === "ident" && node.target.name === "cel") {
+    const [variable, value, body] = node.args as [Expr, Expr, Expr];
+    if (variable.kind !== "ident") throw new MacroError(variable.offset, "cel.bind() variable names must be simple identifiers");
+    return build.bind(variable.name, value, body);
   }
   return receiverMacros[`${node.name}/${node.args.length}`]?.(build, node as Call & { target: Expr });
 }

@@ -35,7 +35,7 @@ const products: Readonly<Record<string, string>> = { "*": "_*_", "/": "_/_", "%"
 const sums: Readonly<Record<string, string>> = { "+": "_+_", "-": "_-_" };
 
 /** Throws CelCompileError with every mistake. */
-export function parseExpression(source: string): Expr {
+export function parseExpression(source: string, hasBindings: boolean): Expr {
   const mistakes: Mistake[] = [];
   if (source.length > charactersMax) {
     const message = `expression code point size exceeds limit: size: ${[...source].length}, limit ${charactersMax}`;
@@ -44,7 +44,7 @@ export function parseExpression(source: string): Expr {
   const tokens = tokenize(source, mistakes);
   let expr: Expr | undefined;
   try {
-    expr = new Parser(tokens, mistakes).whole();
+    expr = new Parser(tokens, mistakes, hasBindings).whole();
   } catch (error) {
     if (!(error instanceof SyntaxStop)) throw error;
     mistakes.push(error.mistake);
@@ -67,6 +67,7 @@ class Parser {
   constructor(
     private readonly tokens: readonly Token[],
     private readonly mistakes: Mistake[],
+    private readonly hasBindings: boolean,
   ) {}
 
   whole(): Expr {
@@ -221,7 +222,7 @@ class Parser {
 
   #expand(node: Call): Expr {
     try {
-      return expandMacro(node) ?? node;
+      return expandMacro(node, this.hasBindings) ?? node;
     } catch (error) {
       if (!(error instanceof MacroError)) throw error;
       this.mistakes.push({ offset: error.offset, message: error.message });

@@ -25,6 +25,12 @@ describe("x-kubernetes-validations", () => {
     expect(check({ rule: "self.min <= self.max" }, replicas, { min: 1, max: 1 })).toEqual([]);
   });
 
+  it("reads every duration that the format allows", () => {
+    const shorter = (value: string): string[] =>
+      check({ rule: "self < duration('25h')", message: "long" }, { type: "string", format: "duration" }, value);
+    expect([shorter("1d"), shorter("1 day 2 hours")]).toEqual([[], ['spec: Invalid value: "1 day 2 hours": long']]);
+  });
+
   it("names the field and the reason that the rule names", () => {
     const rule = { rule: "self.min <= self.max", fieldPath: ".max", reason: "FieldValueForbidden", message: "no" };
     expect(check(rule, replicas, { min: 3, max: 1 })).toEqual(["spec.max: Forbidden: no"]);

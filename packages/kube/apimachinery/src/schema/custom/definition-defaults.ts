@@ -53,7 +53,7 @@ function checkDefault(props: JSONSchemaProps, value: unknown, path: FieldPath): 
 
 function checkValue(props: JSONSchemaProps, value: unknown, path: FieldPath): FieldError[] {
   const at = path.toString();
-  const errors = createValueValidation(props).validate(value, at);
+  const errors = createValueValidation(props, true).validate(value, at);
   // What is said of the whole value has no place of its own.
   if (errors.length > 0) return errors.map((error) => (error.field === "<nil>" ? { ...error, field: at } : error));
   const type = celTypeOf(props, "selfType", props["x-kubernetes-embedded-resource"] === true);

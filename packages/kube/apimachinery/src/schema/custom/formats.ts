@@ -2,7 +2,7 @@
 // Source: k8s.io/kube-openapi pkg/validation/strfmt, k8s.io/apiextensions-apiserver pkg/apiserver/validation/formats.go.
 
 import { parseIP } from "@lenj/base";
-import { parseDurationNs } from "../scalar-text.js";
+import { parseSchemaDuration } from "@lenj/cel";
 
 type Check = (text: string) => boolean;
 
@@ -45,7 +45,7 @@ const checks: Readonly<Record<string, Check>> = {
   byte: matching(/^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=|[A-Za-z0-9+/]{4})$/),
   password: () => true,
   date: isDate,
-  duration: isDuration,
+  duration: (text) => parseSchemaDuration(text) !== undefined,
   datetime: isDateTime,
   k8sshortname: (text) => text.length <= 63 && new RegExp(`^${shortName}$`).test(text),
   k8slongname: (text) => text.length <= 253 && new RegExp(`^${shortName}(\\.${shortName})*$`).test(text),
@@ -70,17 +70,6 @@ function isDateTime(text: string): boolean {
   const [date = "", time, ...more] = text.toLowerCase().split("t");
   const match = more.length > 0 ? null : /^(\d\d):(\d\d):(\d\d)(?:.\d+)?(?:z|[+-]\d\d:\d\d)$/.exec(time ?? "");
   return match !== null && isDate(date) && Number(match[1]) <= 23 && Number(match[2]) <= 59 && Number(match[3]) <= 59;
-}
-
-/** Go's form, or numbers with unit words: "2 days". */
-function isDuration(text: string): boolean {
-  try {
-    parseDurationNs(text);
-    return true;
-  } catch {
-    const units = [...text.matchAll(/\d+\s*([A-Za-z\u00b5]+)/g)].map((match) => (match[1] as string).toLowerCase());
-    return units.some((unit) => /^(ns|us|\u00b5s|ms|s|m|h|hr|d|w|wk)$|^(nano|micro|milli|sec|min|hour|day|week)/.test(unit));
-  }
 }
 
 function isIPv4Sloppy(text: string): boolean {

@@ -32,8 +32,9 @@ export interface ValueValidation {
   validate(value: unknown, base: string, before?: Correlated): FieldError[];
 }
 
-export function createValueValidation(props: JSONSchemaProps): ValueValidation {
-  const node = new SchemaNode(props);
+/** `isForDefault`: upstream checks a default with the schema as written, so int-or-string means nothing and every format counts. */
+export function createValueValidation(props: JSONSchemaProps, isForDefault = false): ValueValidation {
+  const node = new SchemaNode(props, isForDefault);
   return { validate: (value, base, before) => toFieldErrors(node.validateTracked(value, "", before), base) };
 }
 
@@ -51,14 +52,17 @@ class SchemaNode {
   readonly #oneOf: readonly SchemaNode[];
   readonly #not: SchemaNode | undefined;
 
-  constructor(props: JSONSchemaProps) {
+  constructor(
+    props: JSONSchemaProps,
+    private readonly isForDefault = false,
+  ) {
     const items = itemsOf(props);
     const additional = additionalOf(props);
     this.#props = props;
-    this.#types = props["x-kubernetes-int-or-string"] === true ? ["integer", "string"] : props.type ? [props.type] : [];
-    this.#format = knownFormat(props.format ?? "", this.#types);
-    this.#items = items && new SchemaNode(items);
-    this.#additional = additional && new SchemaNode(additional);
+    this.#types = props["x-kubernetes-int-or-string"] === true && !isForDefault ? ["integer", "string"] : props.type ? [props.type] : [];
+    this.#format = isForDefault ? (props.format ?? "") : knownFormat(props.format ?? "", this.#types);
+    this.#items = items && new SchemaNode(items, isForDefault);
+    this.#additional = additional && new SchemaNode(additional, isForDefault);
     this.#allOf = (props.allOf ?? []).map((branch) => new SchemaNode(branch));
     this.#anyOf = (props.anyOf ?? []).map((branch) => new SchemaNode(branch));
     this.#oneOf = (props.oneOf ?? []).map((branch) => new SchemaNode(branch));
@@ -67,7 +71,9 @@ class SchemaNode {
 
   /** Built on first use: an object sets few of the thousands of fields that a schema can have. */
   get #properties(): ReadonlyMap<string, SchemaNode> {
-    this.#builtProperties ??= new Map(Object.entries(this.#props.properties ?? {}).map(([name, child]) => [name, new SchemaNode(child)]));
+    this.#builtProperties ??= new Map(
+      Object.entries(this.#props.properties ?? {}).map(([name, child]) => [name, new SchemaNode(child, this.isForDefault)]),
+    );
     return this.#builtProperties;
   }
 

@@ -22,6 +22,8 @@ export const customResourceDefinition = defineResource<apiextensionsv1.CustomRes
       spec.names.singular ||= (spec.names.kind ?? "").toLowerCase();
       if (spec.names.kind) spec.names.listKind ||= `${spec.names.kind}List`;
     }
+    const stored = spec.versions?.find((version) => version.storage)?.name;
+    if (stored !== undefined && !object.status?.storedVersions?.length) object.status = { ...object.status, storedVersions: [stored] };
     spec.conversion ??= { strategy: "None" };
     const { clientConfig, conversionReviewVersions } = spec.conversion.webhook ?? {};
     if (clientConfig === undefined && (conversionReviewVersions ?? []).length === 0) delete spec.conversion.webhook;
