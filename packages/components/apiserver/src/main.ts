@@ -1,5 +1,6 @@
 // The api-server: flags → settings → server, until a signal.
-import { networkInterfaces } from "node:os";
+import { hostname, networkInterfaces } from "node:os";
+import { generateUID } from "@lenj/apimachinery";
 import { kubernetesRelease } from "@lenj/base";
 import type { ComponentContext } from "@lenj/component-base";
 import { createClientMetrics, type RunningComponent, readTLSFiles, runComponent, watchTLSFiles } from "@lenj/component-base";
@@ -8,11 +9,13 @@ import { parseApiFaultSet } from "@lenj/faults";
 import { loadDescriptions } from "@lenj/proto/k8s-schema";
 import { createAuth } from "./auth/index.js";
 import type { ClusterAuthentication } from "./bootstrap/cluster-authentication.js";
+import { identityLeaseHook } from "./bootstrap/identity-lease.js";
 import { parseIPRange } from "./core/ip-range.js";
 import { keptEncodings, keptEncodingsAgeMs } from "./core/kept-encodings.js";
 import { parsePortRange } from "./core/port-bitmap.js";
 import { readAdmissionConfiguration } from "./drivers/files/open-admission.js";
 import { openAudit } from "./drivers/files/open-audit.js";
+import type { ServerTLS } from "./drivers/http/server.js";
 import { componentChecks } from "./drivers/outbound/component-checks.js";
 import { WebhookClient } from "./drivers/outbound/webhook-client.js";
 import { compactionRecord } from "./drivers/store/compaction-record.js";
@@ -23,7 +26,7 @@ import { checkRuntimeConfig, emulatedAPI } from "./emulation/index.js";
 import { type APIServerOptions, apiserverFlags, validateOptions } from "./options.js";
 import type { KubeletAccess } from "./proxy/subresource-proxies.js";
 import type { StorageMediaType } from "./resources/schema-codec.js";
-import { type ServerSettings, type ServerTLS, startServer } from "./server.js";
+import { type ServerSettings, startServer } from "./server.js";
 
 void runComponent({
   name: "lenj-apiserver",
@@ -53,10 +56,14 @@ async function start(options: APIServerOptions, context: ComponentContext): Prom
       storageMediaType: options.storageMediaType as StorageMediaType,
       address: options.bindAddress,
       port: options.securePort,
-      tls: serverTLS(readTLSFiles(tlsFiles)),
-      createAuth: ({ reader }) => createAuth({ options: { ...options, apiAudiences }, reader, clock, random, logger }),
+      tls: serverTLS(readTLSFiles(tlsFiles), options),
+      createAuth: async ({ reader }) => {
+        const auth = await createAuth({ options: { ...options, apiAudiences }, reader, clock, random, logger, emulation });
+        return { ...auth, hooks: [...auth.hooks, identityLeaseHook(hostname(), generateUID(random), clock)] };
+      },
       admission: {
         ...(await readAdmissionConfiguration(options.admissionControlConfigFile)),
+        emulation,
         enabled: options.enableAdmissionPlugins,
         disabled: options.disableAdmissionPlugins,
         deniesPrivileged: !options.allowPrivileged,
@@ -68,7 +75,8 @@ async function start(options: APIServerOptions, context: ComponentContext): Prom
       ...(audit !== undefined && { auditor: audit.auditor }),
       ...(options.apiFaults !== "" && { apiFaults: parseApiFaultSet(options.apiFaults) }),
       allowAnonymous: options.anonymousAuth,
-      alwaysAllowPaths: options.authorizationAlwaysAllowPaths,
+      // They stand in for the role system:public-info-viewer until the roles are read.
+      alwaysAllowPaths: options.authorizationMode.includes("RBAC") ? options.authorizationAlwaysAllowPaths : [],
       maxRequestsInFlight: options.maxRequestsInflight,
       maxMutatingRequestsInFlight: options.maxMutatingRequestsInflight,
       isFair: options.enablePriorityAndFairness,
@@ -102,7 +110,7 @@ async function start(options: APIServerOptions, context: ComponentContext): Prom
     },
     context,
   );
-  const stopWatching = watchTLSFiles(tlsFiles, (material) => server.replaceCertificate(serverTLS(material)));
+  const stopWatching = watchTLSFiles(tlsFiles, (material) => server.replaceCertificate(serverTLS(material, options)));
   const aging = setInterval(() => keptEncodings.forgetOlder(), keptEncodingsAgeMs);
   return {
     failed: server.failed,
@@ -146,6 +154,7 @@ function clusterAuthentication(options: APIServerOptions): ClusterAuthentication
       clientCA: frontProxyCA,
       allowedNames: options.requestheaderAllowedNames,
       usernameHeaders: options.requestheaderUsernameHeaders,
+      uidHeaders: options.requestheaderUidHeaders,
       groupHeaders: options.requestheaderGroupHeaders,
       extraHeaderPrefixes: options.requestheaderExtraHeadersPrefix,
     },
@@ -160,9 +169,15 @@ function servingFiles(options: APIServerOptions): { certFile: string; keyFile: s
   };
 }
 
-function serverTLS(material: ReturnType<typeof readTLSFiles>): ServerTLS {
+function serverTLS(material: ReturnType<typeof readTLSFiles>, options: APIServerOptions): ServerTLS {
   if (material.cert === undefined || material.key === undefined) throw new Error("Cannot serve: certificate or key is missing");
-  return { cert: material.cert, key: material.key, clientCA: material.ca };
+  return {
+    cert: material.cert,
+    key: material.key,
+    clientCA: material.ca,
+    minVersion: options.tlsMinVersion === "VersionTLS13" ? "TLSv1.3" : "TLSv1.2",
+    cipherSuites: options.tlsCipherSuites,
+  };
 }
 
 /** The address under which others reach this server. */

@@ -25,7 +25,7 @@ export const apiserverFlags = {
   ),
   "allow-privileged": boolFlag("Allow privileged containers", true),
   "admission-control-config-file": stringFlag(
-    "File with an AdmissionConfiguration for PodSecurity, EventRateLimit, ImagePolicyWebhook, PodNodeSelector and PodTolerationRestriction",
+    "File with an AdmissionConfiguration for PodSecurity, ResourceQuota, EventRateLimit, PodNodeSelector, PodTolerationRestriction and the webhook plugins",
   ),
   "anonymous-auth": boolFlag("Enable anonymous requests to the secure port", true),
   "api-audiences": listFlag("Identifiers of the API; service account tokens must name one of them (default: the issuer)"),
@@ -43,12 +43,17 @@ export const apiserverFlags = {
   "audit-webhook-config-file": stringFlag("Kubeconfig of the webhook that receives audit events"),
   "audit-webhook-initial-backoff": durationFlag("Delay before the first retry of a failed batch", 10_000),
   "authentication-config": stringFlag("File with an AuthenticationConfiguration that lists trusted JWT issuers"),
-  "authorization-always-allow-paths": listFlag("Paths that need no authorization", ["/healthz", "/readyz", "/livez"]),
+  "authorization-always-allow-paths": listFlag("Paths that need no authorization, if --authorization-mode has RBAC", [
+    "/healthz",
+    "/readyz",
+    "/livez",
+  ]),
   "authentication-token-webhook-cache-ttl": durationFlag("How long to cache responses from the token webhook", 120_000),
   "authentication-token-webhook-config-file": stringFlag("Kubeconfig of the webhook that authenticates bearer tokens"),
   "authentication-token-webhook-version": stringFlag("API version of the TokenReviews sent to the webhook: v1 or v1beta1", "v1beta1"),
   "authorization-config": stringFlag("File with an AuthorizationConfiguration; replaces the other authorization flags"),
-  "authorization-mode": listFlag("Ordered list of authorizers: AlwaysAllow, AlwaysDeny, Node, RBAC, Webhook", ["RBAC", "Node"]),
+  "authorization-mode": listFlag("Ordered list of authorizers: ABAC, AlwaysAllow, AlwaysDeny, Node, RBAC, Webhook", ["RBAC", "Node"]),
+  "authorization-policy-file": stringFlag("File with one policy in each line, for --authorization-mode=ABAC"),
   "authorization-webhook-cache-authorized-ttl": durationFlag("How long to cache the webhook's allow decisions", 300_000),
   "authorization-webhook-cache-unauthorized-ttl": durationFlag("How long to cache the webhook's deny decisions", 30_000),
   "authorization-webhook-config-file": stringFlag("Kubeconfig of the webhook for --authorization-mode=Webhook"),
@@ -117,8 +122,14 @@ export const apiserverFlags = {
   "runtime-config": switchesFlag("APIs to turn off or on, such as batch/v1=false; an API that Lenj does not have is an error", true),
   "secure-port": intFlag("Port of the HTTPS API", 6443),
   "service-account-api-audiences": listFlag("Former name of --api-audiences, which overrides it"),
+  "service-account-extend-token-expiration": boolFlag(
+    "Keep the default token of a pod valid for a year, for clients that never reload it",
+    true,
+  ),
   "service-account-issuer": listFlag("Issuers of service account tokens; the first signs new ones"),
+  "service-account-jwks-uri": stringFlag("jwks_uri of the OpenID discovery document; default: /openid/v1/jwks below the issuer"),
   "service-account-key-file": fileListFlag("Public (or private) keys to verify service account tokens with"),
+  "service-account-max-token-expiration": durationFlag("Maximum lifetime of a requested token, at least 1h; 0 means no limit", 0),
   "service-account-signing-key-file": stringFlag("Private key that signs service account tokens"),
   "service-cluster-ip-range": stringFlag(
     "CIDRs to allocate cluster IPs from, comma-separated, at most one for each IP family",
@@ -131,6 +142,8 @@ export const apiserverFlags = {
     "application/vnd.kubernetes.protobuf",
   ),
   "tls-cert-file": stringFlag("Serving certificate, followed by intermediates"),
+  "tls-cipher-suites": listFlag("Cipher suites for TLS 1.2 on the HTTPS port, by their IANA names; default: those of Node.js"),
+  "tls-min-version": stringFlag("Oldest TLS version on the HTTPS port: VersionTLS12 or VersionTLS13", "VersionTLS12"),
   "tls-private-key-file": stringFlag("Key of --tls-cert-file"),
   "token-auth-file": stringFlag("CSV of token, user, uid and groups"),
   "watch-cache": boolFlag("Accepted and ignored: reads are always served through the watch cache", true),
@@ -196,6 +209,11 @@ export function validateOptions(options: APIServerOptions): string[] {
   })) {
     if (version !== "v1" && version !== "v1beta1") problems.push(`--${flag} must be v1 or v1beta1, not ${JSON.stringify(version)}`);
   }
+  if (options.authorizationMode.includes("ABAC") !== (options.authorizationPolicyFile !== ""))
+    problems.push("--authorization-mode=ABAC and --authorization-policy-file must be given together");
+  if (options.serviceAccountMaxTokenExpiration !== 0 && options.serviceAccountMaxTokenExpiration < 3_600_000)
+    problems.push("the service-account-max-token-expiration must be between 1 hour and 2^32 seconds");
+  if (!/^VersionTLS1[23]$/.test(options.tlsMinVersion)) problems.push("--tls-min-version must be VersionTLS12 or VersionTLS13");
   if (!options.etcdPrefix.startsWith("/")) problems.push("--etcd-prefix must start with a slash");
   return problems;
 }

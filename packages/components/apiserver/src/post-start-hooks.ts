@@ -19,6 +19,8 @@ export interface HookTools {
 }
 
 const hookRetryMs = 1_000;
+/** For a hook that readiness no longer waits for. */
+const lateRetryMs = 5_000;
 
 /**
  * Parts of the start that upstream has a hook each for. Here they all follow the same caches: each begins its work, or has what it needs,
@@ -48,7 +50,7 @@ const alsoDoneBy: Readonly<Record<string, readonly string[]>> = {
   "kube-apiserver-autoregistration": ["autoregister-completion", "poststarthook/apiservice-status-local-available-controller"],
 };
 
-/** Each hook runs until it succeeds once; readiness waits for all of them. */
+/** Each hook runs until it succeeds; readiness waits for all of them. */
 export function runHooks(tasks: TaskGroup, hooks: AuthModule["hooks"], tools: HookTools): void {
   const register = (name: string, hasPassed: () => boolean): void =>
     tools.health.register(name, () => {
@@ -62,16 +64,22 @@ export function runHooks(tasks: TaskGroup, hooks: AuthModule["hooks"], tools: Ho
     tasks.run(hook.name, async (signal) => {
       await warm(tools.feed, signal);
       while (!signal.aborted) {
+        let waitMs = hook.repeatMs;
+        let counts = true;
         try {
           await hook.run({ reader: tools.reader, writer: tools.writer, signal });
-          isDone = true;
-          if (--pending === 0) tools.onDone();
-          return;
         } catch (error) {
           if (signal.aborted) return;
           tools.context.logger.warn("Post-start hook failed, trying again", { hook: hook.name, error });
-          await pause(tools.context.clock, hookRetryMs, signal);
+          counts = hook.isOptional === true;
+          waitMs = counts || isDone ? lateRetryMs : hookRetryMs;
         }
+        if (counts && !isDone) {
+          isDone = true;
+          if (--pending === 0) tools.onDone();
+        }
+        if (waitMs === undefined) return;
+        await pause(tools.context.clock, waitMs, signal);
       }
     });
   }

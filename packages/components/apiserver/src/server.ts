@@ -6,17 +6,12 @@
 import { createAPIServer } from "./assembly.js";
 import { GrpcServer } from "./drivers/grpc/server.js";
 import { listenHTTPS } from "./drivers/http/https-front.js";
+import type { ServerTLS } from "./drivers/http/server.js";
 import { hasTypedService } from "./emulation/index.js";
 import { createServices } from "./grpc/services.js";
 import type { HandlerContext } from "./handlers/handler-context.js";
 import type { Pipeline } from "./request/pipeline.js";
 import type { APIServerSettings, ServerContext } from "./settings.js";
-
-export interface ServerTLS {
-  readonly cert: string;
-  readonly key: string;
-  readonly clientCA: string | undefined;
-}
 
 export interface ServerSettings extends APIServerSettings {
   readonly address: string;

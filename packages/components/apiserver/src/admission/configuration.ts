@@ -10,8 +10,12 @@ import { readNodeSelectors } from "./optional/pod-node-selector.js";
 import { isVersion, type PodPolicy, type PodSecurityConfiguration, parseLevel, type Standard } from "./pod-security/policy.js";
 import type { PluginRules } from "./ports.js";
 
-/** The image policy still has to be told where its kubeconfig leads. */
-export type AdmissionConfiguration = Omit<PluginRules, "imagePolicy"> & { readonly imagePolicy?: ImagePolicyRules };
+/** The kubeconfigs that it names are still to be read. */
+export type AdmissionConfiguration = Omit<PluginRules, "imagePolicy"> & {
+  readonly imagePolicy?: ImagePolicyRules;
+  readonly mutatingKubeconfig?: string;
+  readonly validatingKubeconfig?: string;
+};
 
 type Exempted = keyof PodSecurityConfiguration["exemptions"];
 
@@ -51,6 +55,15 @@ export function parseAdmissionConfiguration(text: string, readFile: (path: strin
 /** By plugin: what its configuration means. Each throws Error that says what is wrong. */
 const readers: Readonly<Record<string, (value: object) => AdmissionConfiguration>> = {
   PodSecurity: (value) => ({ podSecurity: readPodSecurity(value) }),
+  MutatingAdmissionWebhook: (value) => ({ mutatingKubeconfig: readKubeconfigPath(value) }),
+  ValidatingAdmissionWebhook: (value) => ({ validatingKubeconfig: readKubeconfigPath(value) }),
+  ResourceQuota: (value) => {
+    refuseUnknownFields(value, {
+      ...typed,
+      limitedResources: [{ apiGroup: true, resource: true, matchContains: true, matchScopes: true }],
+    });
+    return { limitedResources: (value as PluginRules).limitedResources ?? [] };
+  },
   EventRateLimit: (value) => {
     refuseUnknownFields(value, { ...typed, limits: [{ type: true, qps: true, burst: true, cacheSize: true }] });
     return { eventLimits: readEventLimits(value) };
@@ -69,6 +82,11 @@ const readers: Readonly<Record<string, (value: object) => AdmissionConfiguration
     return { imagePolicy: readImagePolicy(value) };
   },
 };
+
+function readKubeconfigPath(value: { readonly kubeConfigFile?: string }): string {
+  refuseUnknownFields(value, { ...typed, kubeConfigFile: true });
+  return value.kubeConfigFile ?? "";
+}
 
 function readPodSecurity(value: WirePodSecurity): PodSecurityConfiguration {
   const { kind = "", defaults = {}, exemptions = {} } = value;

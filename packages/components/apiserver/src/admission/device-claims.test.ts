@@ -73,3 +73,12 @@ it("refuses selectors that do not compile", async () => {
   await expect(write(classes)).resolves.toBeUndefined();
   await expect(write({ ...classes, old: {} })).rejects.toThrow("compilation failed");
 });
+
+it("accepts selectors with cel.bind(), up to the cost limit", async () => {
+  const choose = (expression: string): Promise<void> => write({ of: claims, object: claim({ selectors: [{ cel: { expression } }] }) });
+  await choose('cel.bind(gpu, device.attributes["gpu.example"], gpu.model.matches("^A1.*") && gpu["name"].lowerAscii().contains("x"))');
+  await choose('device.attributes["gpu.example"].model.matches("^A1.*") && device.driver.endsWith(".example")');
+  await choose('device.capacity["gpu.example"].memory.compareTo(quantity("1Gi")) >= 0 && device.attributes.exists(d, d.contains("gpu"))');
+  const all = (name: string): string => `device.attributes.all(${name}, `;
+  await expect(choose(`${[..."abcd"].map(all).join("")}true))))`)).rejects.toThrow("too complex, exceeds cost limit");
+});

@@ -1,13 +1,14 @@
 // Refuses claims and classes of devices whose expressions do not compile, when they are written: later, they would keep pods from nodes.
 // Source: pkg/apis/resource/validation validateCELSelector.
-import { type FieldError, FieldPath, invalid, semanticEqual, tooLong } from "@lenj/apimachinery";
-import { createDeviceEnvironment } from "@lenj/apimachinery/cel";
+import { type FieldError, FieldPath, forbidden, invalid, semanticEqual, tooLong } from "@lenj/apimachinery";
+import { createDeviceEnvironment, formatType } from "@lenj/apimachinery/cel";
 import { utf8Length } from "@lenj/base/bytes";
 import type { resourcev1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../auth/ports.js";
 import { compileExpression } from "./expressions/conditions.js";
 
 const bytesMax = 10 * 1024;
+const costMax = 1_000_000;
 const environment = createDeviceEnvironment();
 
 /** `old`: what is stored may go on. */
@@ -38,7 +39,10 @@ function mistakesIn(selectors: readonly resourcev1.DeviceSelector[] = [], path: 
     const at = path.index(position).child("cel", "expression");
     const expression = cel?.expression ?? "";
     if (utf8Length(expression) > bytesMax) return [tooLong(at, bytesMax)];
-    const { error } = compileExpression(expression, environment, "bool");
-    return error === undefined ? [] : [invalid(at, expression, error)];
+    const { program, error = "" } = compileExpression(expression, environment);
+    if (program === undefined) return [invalid(at, expression, error)];
+    if (program.cost.max > costMax) return [forbidden(at, "too complex, exceeds cost limit")];
+    if (program.type.kind === "bool" || program.type.kind === "dyn") return [];
+    return [invalid(at, expression, `must evaluate to bool or the unknown type, not ${formatType(program.type)}`)];
   });
 }

@@ -1,5 +1,8 @@
+import { kubernetesRelease } from "@lenj/base";
+import { isGateOn } from "@lenj/component-base/emulation";
 import { certificateApproval, certificateSigning, certificateSubjectRestriction, clusterTrustBundleAttest } from "./certificates.js";
 import { persistentVolumeClaimResize, storageObjectInUseProtection } from "./claims.js";
+import { declaredFeatureValidator } from "./declared-features.js";
 import { defaultIngressClass, defaultStorageClass } from "./default-classes.js";
 import { defaultTolerationSeconds } from "./default-toleration-seconds.js";
 import { deviceClaims } from "./device-claims.js";
@@ -26,7 +29,7 @@ import { expressionCheck } from "./policies/check-expressions.js";
 import { mutatingPolicies } from "./policies/mutating.js";
 import { validatingPolicies } from "./policies/validating.js";
 import type { AdmissionDependencies, AdmissionModule, AdmissionPlugin, AdmissionTools } from "./ports.js";
-import { priority } from "./priority.js";
+import { keepSystemClasses, priority } from "./priority.js";
 import { rbacEscalation } from "./rbac-escalation.js";
 import { resourceQuota } from "./resource-quota/plugin.js";
 import { runtimeClass } from "./runtime-class.js";
@@ -37,10 +40,15 @@ import { validatingWebhooks } from "./webhooks/validating.js";
 
 export { AdmissionChain } from "./chain.js";
 
+/** Upstream enables them by default, but they act only behind gates that Lenj does not have. */
+const pluginsOfAbsentFeatures = ["JobValidation", "PodGroupProtection", "PodGroupWorkloadExists"];
+
 /** The plugins that are on, in upstream's order. Throws Error for a name that no plugin has. */
 export function createAdmission(dependencies: AdmissionDependencies & AdmissionTools): AdmissionModule {
   const escalation = rbacEscalation(dependencies);
-  const known: readonly { readonly plugin: AdmissionPlugin; readonly isDefault: boolean }[] = [
+  const { emulation = { release: kubernetesRelease, gates: {} } } = dependencies;
+  /** `isActive` false: the name is known, but the plugin does nothing in this version. */
+  const known: readonly { readonly plugin: AdmissionPlugin; readonly isDefault: boolean; readonly isActive?: boolean }[] = [
     { plugin: alwaysAdmit, isDefault: false },
     { plugin: namespaceAutoProvision(dependencies), isDefault: false },
     { plugin: namespaceLifecycle(dependencies), isDefault: true },
@@ -70,8 +78,9 @@ export function createAdmission(dependencies: AdmissionDependencies & AdmissionT
     { plugin: certificateSubjectRestriction, isDefault: true },
     { plugin: defaultIngressClass(dependencies), isDefault: true },
     { plugin: denyExternalIPs, isDefault: false },
-    { plugin: podTopologyLabels(dependencies), isDefault: true },
-    { plugin: podResizeValidator(dependencies), isDefault: true },
+    { plugin: podTopologyLabels(dependencies), isDefault: true, isActive: isGateOn("PodTopologyLabelsAdmission", emulation) },
+    { plugin: declaredFeatureValidator(dependencies), isDefault: true, isActive: isGateOn("NodeDeclaredFeatures", emulation) },
+    { plugin: podResizeValidator(dependencies), isDefault: true, isActive: emulation.release >= "1.36" },
     { plugin: mutatingPolicies(dependencies), isDefault: true },
     { plugin: mutatingWebhooks(dependencies), isDefault: true },
     { plugin: validatingPolicies(dependencies), isDefault: true },
@@ -80,11 +89,12 @@ export function createAdmission(dependencies: AdmissionDependencies & AdmissionT
     { plugin: resourceQuota(dependencies), isDefault: true },
     { plugin: alwaysDeny, isDefault: false },
   ];
-  const names = new Set(known.map(({ plugin }) => plugin.name));
+  const names = new Set([...known.map(({ plugin }) => plugin.name), ...pluginsOfAbsentFeatures]);
   for (const name of [...dependencies.enabled, ...dependencies.disabled]) {
     if (!names.has(name)) throw new Error(`Unknown admission plugin ${JSON.stringify(name)}: must be one of ${[...names].join(", ")}`);
   }
   const plugins = known
+    .filter(({ isActive = true }) => isActive)
     .filter(
       ({ plugin, isDefault }) => (isDefault || dependencies.enabled.includes(plugin.name)) && !dependencies.disabled.includes(plugin.name),
     )
@@ -97,6 +107,7 @@ export function createAdmission(dependencies: AdmissionDependencies & AdmissionT
     // No plugins that could be switched off: upstream checks it where the objects are stored.
     plugins: [
       escalation,
+      keepSystemClasses,
       deviceClaims(dependencies),
       expressionCheck,
       ...(dependencies.deniesPrivileged === true ? [denyPrivileged] : []),

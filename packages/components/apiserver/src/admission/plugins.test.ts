@@ -6,6 +6,7 @@ import type { KubeObject } from "../auth/ports.js";
 import { ServedResources } from "../resources/served-resources.js";
 import { testWrite, type WriteFacts } from "../testing/admission-write.js";
 import { MemoryReader } from "../testing/memory-reader.js";
+import { declaredFeatureValidator } from "./declared-features.js";
 import { defaultIngressClass, defaultStorageClass } from "./default-classes.js";
 import { defaultTolerationSeconds } from "./default-toleration-seconds.js";
 import { AdmissionChain, createAdmission } from "./index.js";
@@ -435,6 +436,22 @@ describe("pods on their nodes", () => {
     expect(await labelsOf({ of: "/pods", object: pod({ nodeName: "gone" }) })).toBeUndefined();
   });
 
+  it("change their pod-level resources only on a node that declares the feature", async () => {
+    const sized = (cpu: string): KubeObject => pod({ nodeName: "n", resources: { requests: { cpu } } });
+    const resize = (declaredFeatures: string[], cpu: string): Promise<void> =>
+      validate(declaredFeatureValidator(withNode({}, { declaredFeatures })), {
+        operation: "UPDATE",
+        of: "/pods/resize",
+        old: sized("1"),
+        object: sized(cpu),
+      });
+    await expect(resize([], "1")).resolves.toBeUndefined();
+    await expect(resize(["InPlacePodLevelResourcesVerticalScaling"], "2")).resolves.toBeUndefined();
+    await expect(resize([], "2")).rejects.toThrow(
+      'requires features InPlacePodLevelResourcesVerticalScaling which are not available on node "n"',
+    );
+  });
+
   it("grow no larger than the node, and on Linux only", async () => {
     const sized = (cpu: string): KubeObject => pod({ nodeName: "n", containers: [{ name: "c", resources: { requests: { cpu } } }] });
     const resize = (about: object, cpu: string): Promise<void> =>
@@ -458,11 +475,31 @@ describe("pods on their nodes", () => {
 });
 
 describe("createAdmission()", () => {
+  it.each([
+    ["1.34", []],
+    ["1.35", ["PodTopologyLabels"]],
+    ["1.36", ["PodTopologyLabels", "NodeDeclaredFeatureValidator", "PodResizeValidator"]],
+  ])("has the plugins of Kubernetes %s", (release, expected) => {
+    const { plugins } = createAdmission({ ...dependencies(), emulation: { release, gates: {} } });
+    expect(plugins.map(({ name }) => name).filter((name) => /Topology|Validator/.test(name))).toEqual(expected);
+  });
+
+  it("keeps the system PriorityClasses", async () => {
+    const remove = (name: string): Promise<void> =>
+      new AdmissionChain(createAdmission(dependencies()).plugins).admit({
+        ...testWrite({ operation: "DELETE", of: "scheduling.k8s.io/priorityclasses", name }),
+        verbOfRequest: "delete",
+      });
+    await expect(remove("system-node-critical")).rejects.toThrow("this is a system priority class and cannot be deleted");
+    await expect(remove("high")).resolves.toBeUndefined();
+  });
+
   it("keeps upstream's order, adds and leaves out as told, and knows no other names", () => {
     const parts = dependencies();
     const names = createAdmission({ ...parts, enabled: ["NodeRestriction"], disabled: ["LimitRanger"] }).plugins.map(({ name }) => name);
     expect(names).toEqual([
       "RBACEscalation",
+      "SystemPriorityClasses",
       "DeviceClaims",
       "ExpressionCheck",
       "NamespaceLifecycle",
@@ -482,6 +519,7 @@ describe("createAdmission()", () => {
       "CertificateSubjectRestriction",
       "DefaultIngressClass",
       "PodTopologyLabels",
+      "NodeDeclaredFeatureValidator",
       "PodResizeValidator",
       "MutatingAdmissionPolicy",
       "MutatingAdmissionWebhook",

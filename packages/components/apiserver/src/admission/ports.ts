@@ -1,10 +1,12 @@
 // What the write handlers ask of admission. Plugins live beside this file, one each.
 import type { Clock, Random } from "@lenj/base";
+import type { Emulation } from "@lenj/component-base/emulation";
+import type { AuditNotes } from "../audit/notes.js";
 import type { Authorizer, GroupResource, KubeObject, ObjectReader, PostStartHook, UserInfo } from "../auth/ports.js";
 
 import type { WebhookCaller } from "../core/webhook.js";
 import type { ServedResources } from "../resources/served-resources.js";
-import type { EventLimit, ImagePolicy, NodeSelectors, TolerationRules } from "./optional/rules.js";
+import type { EventLimit, ImagePolicy, LimitedResource, NodeSelectors, TolerationRules, WebhookUsers } from "./optional/rules.js";
 import type { PodSecurityConfiguration } from "./pod-security/policy.js";
 
 export type AdmissionOperation = "CREATE" | "UPDATE" | "DELETE" | "CONNECT";
@@ -37,7 +39,7 @@ export interface AdmissionAttributes {
   /** Sent to the client as a Warning header. */
   addWarning(text: string): void;
   /** Goes into the request's audit event. `key` as upstream writes it: `mutation.webhook.admission.k8s.io/round_0_index_0`. */
-  addAuditAnnotation(key: string, value: string): void;
+  readonly addAuditAnnotation: AuditNotes["annotate"];
 }
 
 /** What plugins that change objects get beside. */
@@ -91,14 +93,19 @@ export interface AdmissionTools {
   readonly create: (resource: GroupResource, object: KubeObject, signal: AbortSignal) => Promise<unknown>;
 }
 
-/** What an AdmissionConfiguration says to the plugins. */
+/** What the emulated version and an AdmissionConfiguration say to the plugins. */
 export interface PluginRules {
+  /** Default: the default release. */
+  readonly emulation?: Emulation;
   /** Default: nothing is asked of pods, and nobody is exempt. */
   readonly podSecurity?: PodSecurityConfiguration;
   readonly eventLimits?: readonly EventLimit[];
   readonly nodeSelectors?: NodeSelectors;
   readonly tolerationRules?: TolerationRules;
   readonly imagePolicy?: ImagePolicy;
+  readonly limitedResources?: readonly LimitedResource[];
+  readonly mutatingWebhookUsers?: WebhookUsers;
+  readonly validatingWebhookUsers?: WebhookUsers;
 }
 
 export interface AdmissionDependencies extends PluginRules {

@@ -43,6 +43,17 @@ export function priority({ reader }: AdmissionDependencies): AdmissionPlugin {
   };
 }
 
+/** Source: pkg/registry/scheduling/priorityclass/storage, which does not guard deletecollection. */
+export const keepSystemClasses: AdmissionPlugin = {
+  name: "SystemPriorityClasses",
+  handles: (operation) => operation === "DELETE",
+  admit: ({ resource, name, verbOfRequest }) => {
+    if (resource.group !== classes.group || resource.resource !== classes.resource || verbOfRequest !== "delete") return;
+    if (name === "system-node-critical" || name === "system-cluster-critical")
+      throw newForbidden(resource, name, "this is a system priority class and cannot be deleted");
+  },
+};
+
 function settle(pod: Pod, spec: corev1.PodSpec, found: PriorityClass | undefined): void {
   const value = found?.value ?? 0;
   const policy = found?.preemptionPolicy ?? "PreemptLowerPriority";

@@ -52,11 +52,11 @@ class Trail implements AuditTrail {
     readonly options: { readonly sink: AuditSink; readonly clock: Clock },
   ) {
     this.#write("RequestReceived");
-    if (record.isLongRunning) record.onAnswer(() => this.#write("ResponseStarted"));
+    if (record.isLongRunning) record.onAnswer(() => this.#write("ResponseStarted", this.#responseStatus));
   }
 
-  annotate(key: string, value: string): void {
-    this.#annotations[key] ??= value;
+  annotate(key: string, value: string, level?: "Request"): void {
+    if (level === undefined || this.detail.level !== "Metadata") this.#annotations[key] ??= value;
   }
 
   requestObject(object: () => unknown): void {

@@ -1,8 +1,10 @@
 // Authentication and authorization of the server, as one module.
 import { createHash } from "node:crypto";
-import type { Clock, Logger, Random } from "@lenj/base";
+import { type Clock, equalJSON, type Logger, type Random } from "@lenj/base";
+import { type Emulation, isGateOn } from "@lenj/component-base/emulation";
 import { namespacesHook, priorityClassesHook } from "../bootstrap/system-objects.js";
 import { readTextFile } from "../drivers/files/text-file.js";
+import { watchFile } from "../drivers/files/watched-file.js";
 import { fetchClaim, fetchIssuerKeys } from "../drivers/outbound/issuer-keys.js";
 import { WebhookClient } from "../drivers/outbound/webhook-client.js";
 import { readTarget } from "../drivers/outbound/webhook-target.js";
@@ -18,7 +20,7 @@ import { rolesHook } from "./rbac/bootstrap.js";
 import { reviewHandlers } from "./reviews/handlers.js";
 import { ServiceAccountAuthenticator } from "./service-accounts/authenticator.js";
 import { LegacyTokenUse } from "./service-accounts/legacy-token-use.js";
-import { formatJWKS, readTokenKeys, type TokenSettings } from "./service-accounts/token-keys.js";
+import { formatJWKS, readTokenKeys, type TokenKeys, type TokenSettings } from "./service-accounts/token-keys.js";
 import { tokenRequestHandler } from "./service-accounts/token-requests.js";
 import { type ReviewWebhook, tokenWebhook } from "./webhooks/webhooks.js";
 
@@ -53,22 +55,38 @@ export interface AuthDependencies {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
+  readonly emulation?: Emulation;
 }
 
 /** Builds authentication and authorization from the flags. Reads key and token files; throws Error naming the file that is wrong. */
-export async function createAuth({ options, reader, clock, random, logger }: AuthDependencies): Promise<AuthModule> {
+export async function createAuth({ options, reader, clock, random, logger, emulation }: AuthDependencies): Promise<AuthModule> {
   const [issuer = "https://kubernetes.default.svc", ...formerIssuers] = options.serviceAccountIssuer;
   const audiences = options.apiAudiences.length > 0 ? options.apiAudiences : [issuer];
   const keys = readTokenKeys(
     readTextFile(options.serviceAccountSigningKeyFile),
     options.serviceAccountKeyFile.flatMap((file) => readTextFile(file) ?? []),
   );
-  const settings: TokenSettings = { issuers: [issuer, ...formerIssuers], audiences };
+  const settings: TokenSettings = {
+    issuers: [issuer, ...formerIssuers],
+    audiences,
+    secondsMax: Math.floor(options.serviceAccountMaxTokenExpiration / 1_000) || undefined,
+    isExtending: options.serviceAccountExtendTokenExpiration,
+    checksUID: emulation === undefined || isGateOn("TokenRequestServiceAccountUIDValidation", emulation),
+  };
   const legacyTokens = new LegacyTokenUse(reader, clock, logger);
   const serviceAccounts = new ServiceAccountAuthenticator(keys, settings, reader, clock, (secret) => legacyTokens.onUsed(secret));
   const staticTokens = parseStaticTokens(readTextFile(options.tokenAuthFile) ?? "", options.tokenAuthFile);
-  const rules = readRules(options);
-  const identities = oidcAuthenticator(rules.issuers, { fetchKeys: fetchIssuerKeys, fetchClaim, clock });
+  const readIssuers = (text: string | undefined): { rules: AuthenticationRules; current: Authenticator } => {
+    const rules = readRules(options, text, settings.issuers);
+    return { rules, current: oidcAuthenticator(rules.issuers, { fetchKeys: fetchIssuerKeys, fetchClaim, clock }) };
+  };
+  let { rules, current } = readIssuers(readTextFile(options.authenticationConfig));
+  const identities: Authenticator = { authenticate: (credentials, signal) => current.authenticate(credentials, signal) };
+  const reload = (text: string): void => {
+    const next = readIssuers(text);
+    if (!equalJSON(next.rules.anonymous, rules.anonymous)) throw new Error("anonymous: Forbidden: changed from initial configuration file");
+    current = next.current;
+  };
   const caller = new WebhookClient(reader);
   const webhook = async (file: string, version: string): Promise<ReviewWebhook | undefined> =>
     file === "" ? undefined : { target: await readTarget(file), version: version as "v1", caller, clock, logger };
@@ -92,6 +110,7 @@ export async function createAuth({ options, reader, clock, random, logger }: Aut
     ...(tokens === undefined ? [] : [tokenWebhook(tokens, { ttlMs: options.authenticationTokenWebhookCacheTtl, audiences })]),
   ]);
   const { authorizer, hasRoles, close } = await createAuthorizer(options, { reader, caller, clock, logger });
+  const stopWatching = options.authenticationConfig === "" ? () => {} : watchFile(options.authenticationConfig, reload, logger);
   const reviews = reviewHandlers({ authenticator, serviceAccounts, authorizer, audiences, clock });
   reviews.set("/serviceaccounts/token", tokenRequestHandler(keys, settings, { reader, clock, random }));
   return {
@@ -99,9 +118,10 @@ export async function createAuth({ options, reader, clock, random, logger }: Aut
     authorizer,
     ...(rules.anonymous !== undefined && { anonymous: rules.anonymous }),
     reviews,
-    documents: tokenDocuments(issuer, formatJWKS(keys)),
+    documents: tokenDocuments(issuer, options.serviceAccountJwksUri, keys),
     hooks: [namespacesHook, priorityClassesHook, ...(hasRoles ? [rolesHook] : []), legacyTokens.hook],
     close: async () => {
+      stopWatching();
       await legacyTokens.close();
       close();
       caller.close();
@@ -109,13 +129,12 @@ export async function createAuth({ options, reader, clock, random, logger }: Aut
   };
 }
 
-function readRules(options: APIServerOptions): AuthenticationRules {
+function readRules(options: APIServerOptions, text: string | undefined, ownIssuers: readonly string[]): AuthenticationRules {
   const file = options.authenticationConfig;
-  const text = readTextFile(file);
   if (text === undefined)
     return { issuers: [issuerOfFlags(options, readTextFile(options.oidcCaFile))].filter((issuer) => issuer !== undefined) };
   try {
-    const rules = parseAuthenticationConfiguration(text);
+    const rules = parseAuthenticationConfiguration(text, ownIssuers);
     // Mistakes in expressions are the file's, too.
     for (const issuer of rules.issuers) compileClaims(issuer);
     return rules;
@@ -146,9 +165,9 @@ export function firstOf(authenticators: readonly Authenticator[]): Authenticator
 export function parseStaticTokens(text: string, file: string): Authenticator {
   const users = new Map<string, UserInfo>();
   for (const line of text.split("\n").filter((text) => text.trim() !== "" && !text.startsWith("#"))) {
-    const match = /^([^,]+),([^,]+),([^,]+)(?:,"?([^"]*)"?)?$/.exec(line.trim());
+    const match = /^([^,]+),([^,]+),([^,]*)(?:,(?:"([^"]*)"|([^,]*)).*)?$/.exec(line.trim());
     if (match === null) throw new Error(`Cannot read ${file}: each line must be token,user name,user uid[,"groups"]`);
-    const groups = (match[4] ?? "").split(",").filter((group) => group !== "");
+    const groups = (match[4] ?? match[5] ?? "").split(",").filter((group) => group !== "");
     users.set(match[1] as string, { username: match[2] as string, uid: match[3] as string, groups: [...groups, "system:authenticated"] });
   }
   return {
@@ -159,13 +178,14 @@ export function parseStaticTokens(text: string, file: string): Authenticator {
   };
 }
 
-function tokenDocuments(issuer: string, jwks: string): WellKnownDocument[] {
+function tokenDocuments(issuer: string, jwksURI: string, keys: TokenKeys): WellKnownDocument[] {
+  const jwks = formatJWKS(keys);
   const discovery = JSON.stringify({
     issuer,
-    jwks_uri: `${issuer.replace(/\/$/, "")}/openid/v1/jwks`,
+    jwks_uri: jwksURI || `${issuer.replace(/\/$/, "")}/openid/v1/jwks`,
     response_types_supported: ["id_token"],
     subject_types_supported: ["public"],
-    id_token_signing_alg_values_supported: ["RS256", "ES256"],
+    id_token_signing_alg_values_supported: [...new Set(keys.verifying.map(({ algorithm }) => algorithm))].sort(),
   });
   return [
     { path: "/.well-known/openid-configuration", contentType: "application/json", body: () => discovery },

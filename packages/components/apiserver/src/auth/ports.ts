@@ -37,7 +37,14 @@ export type RequestHeaders = ReadonlyMap<string, readonly string[]>;
  * - `invalid`: the credentials are for this authenticator and are bad; the request ends with 401 unless another one knows the user.
  */
 export type AuthenticationResult =
-  | { readonly outcome: "authenticated"; readonly user: UserInfo; readonly audiences?: readonly string[] }
+  | {
+      readonly outcome: "authenticated";
+      readonly user: UserInfo;
+      readonly audiences?: readonly string[];
+      /** For the client and for the audit log, about credentials that should be replaced. */
+      readonly warning?: string;
+      readonly annotations?: Readonly<Record<string, string>>;
+    }
   | { readonly outcome: "none" }
   | { readonly outcome: "invalid"; readonly message: string };
 
@@ -133,6 +140,7 @@ export interface ReviewRequest {
   readonly signal: AbortSignal;
   /** Validating admission, for a handler that completes the object first. Otherwise it runs after the handler. */
   readonly validate?: (object: KubeObject) => Promise<void>;
+  readonly warnings?: { add(text: string): void };
   readonly audit?: { annotate(key: string, value: string): void };
 }
 
@@ -150,6 +158,10 @@ export interface WellKnownDocument {
 export interface PostStartHook {
   /** Shown in /readyz as `poststarthook/<name>`. */
   readonly name: string;
+  /** Readiness waits only for the first attempt, so a broken admission webhook cannot keep the server from becoming ready. */
+  readonly isOptional?: boolean;
+  /** It runs again this long after each success. */
+  readonly repeatMs?: number;
   run(tools: { readonly reader: ObjectReader; readonly writer: ObjectWriter; readonly signal: AbortSignal }): Promise<void>;
 }
 

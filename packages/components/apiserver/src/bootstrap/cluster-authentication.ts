@@ -18,6 +18,7 @@ export interface ClusterAuthentication {
         readonly clientCA: string;
         readonly allowedNames: readonly string[];
         readonly usernameHeaders: readonly string[];
+        readonly uidHeaders?: readonly string[];
         readonly groupHeaders: readonly string[];
         readonly extraHeaderPrefixes: readonly string[];
       }
@@ -31,6 +32,8 @@ const configMaps = { group: "", resource: "configmaps" } as const;
 export function clusterAuthenticationHook(authentication: ClusterAuthentication): PostStartHook {
   return {
     name: "start-cluster-authentication-info-controller",
+    isOptional: true,
+    repeatMs: 60_000,
     run: async ({ reader, writer, signal }) => {
       const found = await reader.getFresh<ConfigMap>(configMaps, namespace, name, signal);
       const data = mergedData(found?.data ?? {}, dataOf(authentication));
@@ -53,6 +56,7 @@ function dataOf({ clientCA, requestHeader }: ClusterAuthentication): Record<stri
       "requestheader-allowed-names": JSON.stringify(requestHeader.allowedNames),
       "requestheader-extra-headers-prefix": JSON.stringify(requestHeader.extraHeaderPrefixes),
       "requestheader-group-headers": JSON.stringify(requestHeader.groupHeaders),
+      ...(requestHeader.uidHeaders?.length && { "requestheader-uid-headers": JSON.stringify(requestHeader.uidHeaders) }),
       "requestheader-username-headers": JSON.stringify(requestHeader.usernameHeaders),
     }),
   };

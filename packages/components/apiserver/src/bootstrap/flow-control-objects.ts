@@ -1,11 +1,13 @@
 // FlowSchemas and priority levels of every cluster. Source: k8s.io/apiserver pkg/apis/flowcontrol/bootstrap/default.go.
+import { semanticEqual } from "@lenj/apimachinery";
 import type { flowcontrolv1 } from "@lenj/proto/k8s";
 import type { KubeObject, PostStartHook } from "../auth/ports.js";
 import { ensure } from "./system-objects.js";
 
 const group = "flowcontrol.apiserver.k8s.io";
 const apiVersion = `${group}/v1`;
-const annotations = { "apf.kubernetes.io/autoupdate-spec": "true" };
+const autoupdate = "apf.kubernetes.io/autoupdate-spec";
+const annotations = { [autoupdate]: "true" };
 
 const limited = (
   nominalConcurrencyShares: number,
@@ -88,11 +90,23 @@ const schemas: readonly (readonly [
 
 export const flowControlHook: PostStartHook = {
   name: "priority-and-fairness-config-producer",
+  repeatMs: 60_000,
   run: async ({ reader, writer, signal }) => {
+    /** A changed spec is put back, unless the annotation is "false". */
+    const maintain = async (resource: string, object: KubeObject & { readonly spec: object }): Promise<void> => {
+      const found = reader.get<typeof object>({ group, resource }, undefined, object.metadata?.name ?? "");
+      if (found === undefined) await ensure(reader, writer, { group, resource }, object, signal);
+      else if (found.metadata?.annotations?.[autoupdate] === "true" && !semanticEqual(found.spec, object.spec))
+        await writer.update({ group, resource }, undefined, { ...found, spec: object.spec }, signal);
+    };
     await Promise.all(
       Object.entries(levels).map(async ([name, spec]) => {
-        const object = { apiVersion, kind: "PriorityLevelConfiguration", metadata: { name, annotations }, spec } as KubeObject;
-        await ensure(reader, writer, { group, resource: "prioritylevelconfigurations" }, object, signal);
+        await maintain("prioritylevelconfigurations", {
+          apiVersion,
+          kind: "PriorityLevelConfiguration",
+          metadata: { name, annotations },
+          spec,
+        });
       }),
     );
     await Promise.all(
@@ -103,8 +117,7 @@ export const flowControlHook: PostStartHook = {
           ...(distinguisher !== "" && { distinguisherMethod: { type: distinguisher } }),
           rules: [rule],
         };
-        const object = { apiVersion, kind: "FlowSchema", metadata: { name, annotations }, spec } as KubeObject;
-        await ensure(reader, writer, { group, resource: "flowschemas" }, object, signal);
+        await maintain("flowschemas", { apiVersion, kind: "FlowSchema", metadata: { name, annotations }, spec });
       }),
     );
   },

@@ -23,6 +23,7 @@ const systemPriorityClasses = [
 
 export const namespacesHook: PostStartHook = {
   name: "start-system-namespaces-controller",
+  repeatMs: 60_000,
   run: async ({ reader, writer, signal }) => {
     for (const name of systemNamespaces) await ensureNamespace(reader, writer, name, signal);
   },

@@ -31,7 +31,8 @@ export async function actOn(context: HandlerContext, call: Call, body: Kubernete
   let validated: Promise<void> | undefined;
   const validate = (object: KubernetesObject): Promise<void> => (validated ??= admitted.validate(object));
   const { user, namespace, name, signal } = call;
-  const answer = (await review?.({ user, namespace, name, object: body, dryRun, signal, validate, audit: call.audit })) ?? {};
+  const answer =
+    (await review?.({ user, namespace, name, object: body, dryRun, signal, validate, audit: call.audit, warnings: call.warnings })) ?? {};
   // A review has no effect but its answer.
   await validate(body);
   return answer;

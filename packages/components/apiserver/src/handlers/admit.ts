@@ -91,6 +91,6 @@ function attributesOf(call: Call, subject: WriteSubject, sentName = call.name): 
     options: subject.options ?? {},
     signal: call.signal,
     addWarning: (text) => call.warnings.add(text),
-    addAuditAnnotation: (key, value) => call.audit.annotate(key, value),
+    addAuditAnnotation: (...annotation) => call.audit.annotate(...annotation),
   };
 }

@@ -10,14 +10,14 @@
 import { newBadRequest, newInternalError, newUnauthorized } from "@lenj/apimachinery";
 import { type Clock, startDeadline, timeoutReason } from "@lenj/base";
 import type { Auditor, AuditTrail } from "../audit/auditor.js";
-import type { Authenticator, Authorizer, AuthorizerAttributes, UserInfo } from "../auth/ports.js";
+import type { AuthenticationResult, Authenticator, Authorizer, AuthorizerAttributes, UserInfo } from "../auth/ports.js";
 import { type FlowControl, Overloaded } from "./flow-control.js";
 import { forbidden } from "./forbidden.js";
 import { impersonate, wantedUserOf } from "./impersonation.js";
 import type { Interceptors } from "./interception.js";
 import { type Arrival, RequestRecord } from "./record.js";
 import type { RequestMetrics } from "./request-metrics.js";
-import { webhookMsOf } from "./webhook-time.js";
+import { setDeadline, webhookMsOf } from "./webhook-time.js";
 
 export interface PipelineOptions {
   readonly authenticator: Authenticator;
@@ -93,10 +93,12 @@ export class Pipeline {
     const deadline = record.isLongRunning ? undefined : this.#startDeadline(arrival);
     const signal = deadline?.signal ?? arrival.signal;
     try {
-      const user = await this.#identify(arrival, signal);
+      const { user, warning, annotations = {} } = await this.#identify(arrival, signal);
       record.user = user;
       record.actor = user;
       openTrail();
+      if (warning !== undefined) record.warnings.add(warning);
+      for (const [key, value] of Object.entries(annotations)) record.audit.annotate(key, value);
       await this.#impersonate(record, user, signal);
       const queuedMs = clock.monotonicMs();
       try {
@@ -122,9 +124,10 @@ export class Pipeline {
     const { clock, requestTimeoutMs } = this.options;
     const { signal, expire } = arrival;
     const timeoutMs = this.#timeoutOf(arrival, requestTimeoutMs);
-    if (expire === undefined) return startDeadline(clock, timeoutMs, signal);
-    const timer = clock.after(timeoutMs, () => expire(timeoutReason()));
-    return { signal, cancel: () => timer.cancel() };
+    const timer = expire && clock.after(timeoutMs, () => expire(timeoutReason()));
+    const deadline = timer === undefined ? startDeadline(clock, timeoutMs, signal) : { signal, cancel: () => timer.cancel() };
+    setDeadline(deadline.signal, clock.monotonicMs() + timeoutMs);
+    return deadline;
   }
 
   /** Clients may want an answer sooner than the server has to give it. */
@@ -133,12 +136,12 @@ export class Pipeline {
     return timeoutMs !== undefined && timeoutMs > 0 && timeoutMs < limitMs ? timeoutMs : limitMs;
   }
 
-  async #identify({ credentials, info }: Arrival, signal: AbortSignal): Promise<UserInfo> {
+  async #identify({ credentials, info }: Arrival, signal: AbortSignal): Promise<AuthenticationResult & { outcome: "authenticated" }> {
     const result = await this.options.authenticator.authenticate(credentials, signal);
-    if (result.outcome === "authenticated") return result.user;
+    if (result.outcome === "authenticated") return result;
     const { allowAnonymous, anonymousPaths } = this.options;
     const mayBeAnonymous = allowAnonymous && (anonymousPaths === undefined || anonymousPaths.includes(info.path));
-    if (result.outcome === "none" && mayBeAnonymous) return anonymousUser;
+    if (result.outcome === "none" && mayBeAnonymous) return { outcome: "authenticated", user: anonymousUser };
     throw newUnauthorized("Unauthorized");
   }
 

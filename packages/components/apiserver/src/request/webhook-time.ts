@@ -1,4 +1,5 @@
-// How long a request has waited for webhooks, which the latency objective leaves out. A request is identified by its signal.
+// How long a request may wait for webhooks, and how long it has waited, which the latency objective leaves out.
+// A request is identified by its signal.
 import type { Clock } from "@lenj/base";
 import type { WebhookCaller } from "../core/webhook.js";
 
@@ -10,6 +11,13 @@ interface Waiting {
 }
 
 const waits = new WeakMap<AbortSignal, Waiting>();
+
+/** On the monotonic clock. */
+const deadlines = new WeakMap<AbortSignal, number>();
+
+export const setDeadline = (signal: AbortSignal, atMs: number): void => void deadlines.set(signal, atMs);
+
+export const deadlineMsOf = (signal: AbortSignal): number => deadlines.get(signal) ?? Number.POSITIVE_INFINITY;
 
 export const webhookMsOf = (signal: AbortSignal): number => waits.get(signal)?.totalMs ?? 0;
 

@@ -1,20 +1,25 @@
 // matchConditions: expressions that must all hold before a webhook or policy is asked.
 // Source: k8s.io/apiserver pkg/admission/plugin/webhook/matchconditions/matcher.go.
 import {
+  authorizerTypes,
   CelCompileError,
   compile,
   createEnvironment,
   dynType,
   type Environment,
+  namespaceType,
   type Program,
-  parseType,
   requestType,
 } from "@lenj/apimachinery/cel";
 import type { admissionregistrationv1 } from "@lenj/proto/k8s";
 
 /** What all expressions about writes may name. */
-export const writeVariables = { object: dynType, oldObject: dynType, request: requestType, authorizer: parseType("Authorizer") };
-const environment = createEnvironment({ variables: writeVariables });
+export const writeVariables = { object: dynType, oldObject: dynType, request: requestType, namespaceObject: namespaceType };
+
+/** Match conditions are evaluated before the variables of a policy. */
+export const conditionEnvironment = (hasParams: boolean): Environment =>
+  createEnvironment({ variables: { ...writeVariables, ...authorizerTypes, ...(hasParams && { params: dynType }) } });
+
 /** For all conditions of one webhook or policy together. */
 const conditionsCostMax = 2_500_000;
 
@@ -25,11 +30,9 @@ export interface Compiled {
   readonly error?: string;
 }
 
-export function compileExpression(source: string, within: Environment, result?: string): Compiled {
+export function compileExpression(source: string, within: Environment): Compiled {
   try {
-    const program = compile(source, within);
-    const isWanted = result === undefined || program.type.kind === result || program.type.kind === "dyn";
-    return isWanted ? { program } : { error: `must evaluate to ${result}` };
+    return { program: compile(source, within) };
   } catch (error) {
     if (error instanceof CelCompileError) return { error: `compilation failed: ${error.message}` };
     throw error;
@@ -41,8 +44,12 @@ export interface Condition extends Compiled {
   readonly expression: string;
 }
 
-export function compileConditions(conditions: readonly admissionregistrationv1.MatchCondition[] = [], within = environment): Condition[] {
-  return conditions.map(({ name = "", expression = "" }) => ({ name, expression, ...compileExpression(expression, within, "bool") }));
+export function compileConditions(conditions: readonly admissionregistrationv1.MatchCondition[] = [], hasParams = false): Condition[] {
+  return conditions.map(({ name = "", expression = "" }) => ({
+    name,
+    expression,
+    ...compileExpression(expression, conditionEnvironment(hasParams)),
+  }));
 }
 
 /** One that is false decides alone; else mistakes are to be told. */
@@ -51,14 +58,15 @@ export function checkConditions(
   data: Readonly<Record<string, unknown>>,
 ): { isMatch: boolean; errors: string[] } {
   let left = conditionsCostMax;
+  let isMatch = true;
   const errors: string[] = [];
   for (const { program, error, expression } of conditions) {
-    const outcome = program?.evaluate(data);
+    const outcome = program?.evaluate({ ...data, namespaceObject: null });
     left -= outcome?.cost ?? 0;
     if (left < 0) return { isMatch: false, errors: [outOfBudget] };
-    if (outcome?.value === false) return { isMatch: false, errors: [] };
-    if (outcome?.value !== true)
+    if (outcome?.value === false) isMatch = false;
+    else if (outcome?.value !== true)
       errors.push(error ?? `expression '${expression}' resulted in error: ${outcome?.error?.message ?? "must evaluate to bool"}`);
   }
-  return { isMatch: errors.length === 0, errors };
+  return isMatch ? { isMatch: errors.length === 0, errors } : { isMatch, errors: [] };
 }

@@ -39,11 +39,14 @@ export class Round {
 
   onSeen(id: string, { isChanged, isRepeatable }: { readonly isChanged: boolean; readonly isRepeatable: boolean }): void {
     this.#due.delete(id);
-    if (isChanged) {
-      for (const earlier of this.#repeatable) if (earlier !== id) this.#due.add(earlier);
-      this.write.requestReinvocation();
-    }
+    if (isChanged) this.repeatAll();
     if (isRepeatable) this.#repeatable.add(id);
+  }
+
+  /** All that have seen the object and asked for it see it again. */
+  repeatAll(): void {
+    for (const id of this.#repeatable) this.#due.add(id);
+    this.write.requestReinvocation();
   }
 
   end(): void {

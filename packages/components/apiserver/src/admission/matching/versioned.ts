@@ -33,9 +33,9 @@ export async function versionedObjects(
 ): Promise<VersionedObjects> {
   const { resource, oldObject } = write;
   // Go's types always have their structs, such as the status that a strategy has cleared.
-  const codec = resources().find(resource.group, resource.version, resource.resource)?.codec;
-  const object =
-    write.object && codec?.hasKind(write.kind) === true ? (codec.settle(write.object, write.kind) as KubeObject) : write.object;
+  const { codec, declaration } = resources().find(resource.group, resource.version, resource.resource) ?? {};
+  const isTyped = codec?.hasKind(write.kind) === true && (declaration?.definition === undefined || write.kind.group !== resource.group);
+  const object = write.object && isTyped ? (codec.settle(write.object, write.kind) as KubeObject) : write.object;
   return {
     object: object && (await convertTo(resources, write, object, kind)),
     oldObject: oldObject && (await convertTo(resources, write, oldObject, kind)),

@@ -1,6 +1,6 @@
 // Who reports events by the thousand is refused before the store fills with them.
 // Source: plugin/pkg/admission/eventratelimit.
-import { type FieldError, FieldPath, formatFieldError, invalid, newTooManyRequests, notSupported } from "@lenj/apimachinery";
+import { type FieldError, FieldPath, formatFieldError, invalid, newPlainError, notSupported, StatusError } from "@lenj/apimachinery";
 import type { Clock } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { joinProblems } from "../../auth/problems.js";
@@ -48,10 +48,14 @@ export function eventRateLimit({
     name: "EventRateLimit",
     handles: isMadeOrChanged,
     validate: (write) => {
-      if (write.kind.kind !== "Event" || write.dryRun) return;
+      if (write.kind.group !== "" || write.kind.kind !== "Event" || write.dryRun) return;
       // Each counts the event, whatever the others say.
       const refusals = limiters.flatMap((limiter) => limiter.refusalOf(write) ?? []);
-      if (refusals.length > 0) throw newTooManyRequests(joinProblems(refusals), 1);
+      if (refusals.length > 0) {
+        const message = `Too many requests: ${joinProblems(refusals)}`;
+        // Without Retry-After, so clients do not send the event again.
+        throw new StatusError({ ...newPlainError(message).status, reason: "TooManyRequests", code: 429 });
+      }
     },
   };
 }

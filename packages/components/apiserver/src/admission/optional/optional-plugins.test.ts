@@ -165,7 +165,9 @@ test("PodTolerationRestriction gives tolerations and allows no others", async ()
   const reader = readerOf({ ...annotation("defaultTolerations", [given]), ...annotation("tolerationsWhitelist", [given]) });
   expect(await make(reader)).toMatchObject({ tolerations: [given] });
   expect(await make(readerOf())).toMatchObject({ tolerations: [other] });
-  await expect(make(reader, { tolerations: [other] })).rejects.toThrow("conflict with its namespace whitelist");
+  await expect(make(reader, { tolerations: [other] })).rejects.toMatchObject({
+    status: { code: 500, message: expect.stringContaining("conflict with its namespace whitelist") },
+  });
   await expect(make(readerOf(), { tolerations: [given] })).rejects.toThrow("conflict with its cluster whitelist");
 });
 
@@ -176,7 +178,9 @@ describe("EventRateLimit", () => {
     const plugin = eventRateLimit({ clock, eventLimits });
     const report = (namespace: string) => run(plugin, { of: "/events", namespace, object: { kind: "Event", metadata: { name: "e" } } });
     for (const namespace of ["a", "a", "b"]) await report(namespace);
-    await expect(report("a")).rejects.toMatchObject({ status: { code: 429, message: "limit reached on type Namespace for key a" } });
+    await expect(report("a")).rejects.toMatchObject({
+      status: { code: 429, message: "Too many requests: limit reached on type Namespace for key a" },
+    });
     clock.advance(1_000);
     await report("a");
     await expect(report("a")).rejects.toThrow();

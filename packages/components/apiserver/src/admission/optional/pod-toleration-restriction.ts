@@ -1,10 +1,10 @@
 // Tolerations that pods of a namespace get, and the only ones that they may have.
 // Source: plugin/pkg/admission/podtolerationrestriction.
 import { podQOSClass } from "@lenj/api";
+import { newPlainError } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../../auth/ports.js";
-import type { AdmissionDependencies, AdmissionPlugin } from "../ports.js";
-import { forbid } from "../refusal.js";
+import type { AdmissionAttributes, AdmissionDependencies, AdmissionPlugin } from "../ports.js";
 import { covers, mergedTolerations } from "../tolerations.js";
 import { namespaceOf } from "./namespace-of.js";
 import { isMadeOrChanged, podOf } from "./pod-write.js";
@@ -19,6 +19,16 @@ export function podTolerationRestriction({
   reader,
   tolerationRules = {},
 }: Pick<AdmissionDependencies, "reader" | "tolerationRules">): AdmissionPlugin {
+  const validate = async (write: AdmissionAttributes): Promise<void> => {
+    const tolerations = podOf(write)?.spec?.tolerations ?? [];
+    if (tolerations.length === 0) return;
+    const own = tolerationsIn(await namespaceOf(reader, write), "allowed");
+    const allowed = own ?? tolerationRules.whitelist ?? [];
+    if (allowed.length === 0 || tolerations.every((one) => allowed.some((wide) => covers(wide, one)))) return;
+    const scope = own === undefined ? "cluster" : "namespace";
+    // Upstream's error is no Status, so clients get code 500.
+    throw newPlainError(`pod tolerations (possibly merged with namespace default tolerations) conflict with its ${scope} whitelist`);
+  };
   return {
     name: "PodTolerationRestriction",
     handles: isMadeOrChanged,
@@ -29,17 +39,9 @@ export function podTolerationRestriction({
         write.operation === "CREATE" ? (tolerationsIn(await namespaceOf(reader, write), "given") ?? tolerationRules.default) : [];
       const extra = [...(given ?? []), ...(podQOSClass(spec) === "BestEffort" ? [] : [memoryPressure])];
       if (extra.length > 0) spec.tolerations = mergedTolerations([...(spec.tolerations ?? []), ...extra]);
+      await validate(write);
     },
-    validate: async (write) => {
-      const tolerations = podOf(write)?.spec?.tolerations ?? [];
-      if (tolerations.length === 0) return;
-      const own = tolerationsIn(await namespaceOf(reader, write), "allowed");
-      const allowed = own ?? tolerationRules.whitelist ?? [];
-      if (allowed.length === 0 || tolerations.every((one) => allowed.some((wide) => covers(wide, one)))) return;
-      const scope = own === undefined ? "cluster" : "namespace";
-      const why = `pod tolerations (possibly merged with namespace default tolerations) conflict with its ${scope} whitelist`;
-      throw forbid(write, why);
-    },
+    validate,
   };
 }
 

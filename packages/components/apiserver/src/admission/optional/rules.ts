@@ -28,3 +28,15 @@ export interface TolerationRules {
   readonly default?: readonly corev1.Toleration[];
   readonly whitelist?: readonly corev1.Toleration[];
 }
+
+/** What may be used only where a quota covers it. */
+export interface LimitedResource {
+  readonly apiGroup?: string;
+  readonly resource: string;
+  /** Parts of the names under which quotas count. */
+  readonly matchContains?: readonly string[];
+  readonly matchScopes?: readonly corev1.ScopedResourceSelectorRequirement[];
+}
+
+/** Credentials for webhooks, by `host:port`, by a pattern such as `*.example.com`, or `*` for all. */
+export type WebhookUsers = Readonly<Record<string, Pick<WebhookTarget, "clientCertificate" | "bearerToken">>>;

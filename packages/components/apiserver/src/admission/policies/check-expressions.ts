@@ -1,11 +1,11 @@
 // Refuses webhook configurations and policies whose expressions do not compile, when they are written: later, they would refuse everything.
 // Source: pkg/apis/admissionregistration/validation.
 import { type FieldError, FieldPath, invalid, newInvalid, required, semanticEqual } from "@lenj/apimachinery";
-import { mutationTypes } from "@lenj/apimachinery/cel";
+import { type CelType, type Environment, formatType } from "@lenj/apimachinery/cel";
 import type { admissionregistrationv1 } from "@lenj/proto/k8s";
-import { type Compiled, compileConditions, compileExpression } from "../expressions/conditions.js";
+import { type Compiled, compileExpression, conditionEnvironment } from "../expressions/conditions.js";
 import type { AdmissionPlugin } from "../ports.js";
-import { conditionEnvironment, declareVariables } from "./variables.js";
+import { declareVariables } from "./variables.js";
 
 type PolicySpec = admissionregistrationv1.ValidatingAdmissionPolicySpec & admissionregistrationv1.MutatingAdmissionPolicySpec;
 type Webhook = admissionregistrationv1.ValidatingWebhook;
@@ -37,30 +37,25 @@ function webhookMistakes(webhooks: readonly Webhook[] = []): FieldError[] {
 function mistakesOf(spec: Partial<PolicySpec> = {}): FieldError[] {
   const at = FieldPath.of("spec");
   const hasParams = spec.paramKind !== undefined;
-  const { variables, environment } = declareVariables(spec.variables, { hasParams, typeNamed: mutationTypes });
-  const check = (path: FieldPath, source: string | undefined, result?: string): FieldError[] =>
-    source?.trim()
-      ? mistake(path, source, compileExpression(source, environment, result))
-      : [required(path, "expression is not specified")];
-  const conditionsIn = conditionEnvironment({ hasParams });
+  const { variables, environment, messageEnvironment, mutationEnvironment } = declareVariables(spec.variables, hasParams);
   return [
-    ...conditionMistakes(at.child("matchConditions"), spec.matchConditions, conditionsIn),
+    ...conditionMistakes(at.child("matchConditions"), spec.matchConditions, hasParams),
     ...variables.flatMap((variable, i) => mistake(at.child("variables").index(i).child("expression"), variable.expression, variable)),
     ...(spec.validations ?? []).flatMap(({ expression, messageExpression }, i) => {
       const path = at.child("validations").index(i);
       return [
-        ...check(path.child("expression"), expression, "bool"),
-        ...(messageExpression ? check(path.child("messageExpression"), messageExpression, "string") : []),
+        ...check(path.child("expression"), expression, environment, "bool"),
+        ...(messageExpression ? check(path.child("messageExpression"), messageExpression, messageEnvironment, "string") : []),
       ];
     }),
     ...(spec.auditAnnotations ?? []).flatMap(({ valueExpression }, i) =>
-      check(at.child("auditAnnotations").index(i).child("valueExpression"), valueExpression),
+      check(at.child("auditAnnotations").index(i).child("valueExpression"), valueExpression?.trim(), environment, "string", "null_type"),
     ),
     ...(spec.mutations ?? []).flatMap(({ patchType, jsonPatch, applyConfiguration }, i) => {
       const path = at.child("mutations").index(i);
       return patchType === "JSONPatch"
-        ? check(path.child("jsonPatch", "expression"), jsonPatch?.expression, "list")
-        : check(path.child("applyConfiguration", "expression"), applyConfiguration?.expression, "struct");
+        ? check(path.child("jsonPatch", "expression"), jsonPatch?.expression?.trim(), mutationEnvironment, "list(JSONPatch)")
+        : check(path.child("applyConfiguration", "expression"), applyConfiguration?.expression?.trim(), mutationEnvironment, "Object");
     }),
   ];
 }
@@ -68,12 +63,25 @@ function mistakesOf(spec: Partial<PolicySpec> = {}): FieldError[] {
 function conditionMistakes(
   at: FieldPath,
   conditions: readonly admissionregistrationv1.MatchCondition[] = [],
-  within?: Parameters<typeof compileConditions>[1],
+  hasParams = false,
 ): FieldError[] {
-  return compileConditions(conditions, within).flatMap((compiled, i) =>
-    mistake(at.index(i).child("expression"), conditions[i]?.expression ?? "", compiled),
+  return conditions.flatMap(({ expression }, i) =>
+    check(at.index(i).child("expression"), expression?.trim(), conditionEnvironment(hasParams), "bool"),
   );
 }
+
+/** The type must be exactly one of `results`, so `dyn` is refused. */
+function check(path: FieldPath, source: string | undefined, within: Environment, ...results: string[]): FieldError[] {
+  if (!source?.trim()) return [required(path, "expression is not specified")];
+  const compiled = compileExpression(source, within);
+  const found = compiled.program && nameOf(compiled.program.type);
+  if (found === undefined || results.includes(found)) return mistake(path, source, compiled);
+  return [
+    invalid(path, source, `must evaluate to ${results.length === 1 ? results[0] : `one of [${results.join(" ")}]`} but got ${found}`),
+  ];
+}
+
+const nameOf = (type: CelType): string => (type.params.length === 0 ? type.name : formatType(type));
 
 function mistake(path: FieldPath, source: string, { error }: Compiled): FieldError[] {
   return error === undefined ? [] : [invalid(path, source, error)];

@@ -82,6 +82,24 @@ describe("MutatingAdmissionPolicies", () => {
     });
   });
 
+  it("may not add unknown fields", async () => {
+    await policy("configuration", ["Object{unknown: 1}"]);
+    expect((await create("a"))["message"]).toContain(
+      "failed to convert patch object to typed object: .unknown: field not declared in schema",
+    );
+    await policy("patch", [`[JSONPatch{op: "add", path: "/unknown", value: 1}]`], { failurePolicy: "Ignore" });
+    expect(await create("a")).toMatchObject({
+      code: 500,
+      message: 'Internal error occurred: strict decoding error: unknown field "unknown"',
+    });
+  });
+
+  it("continue after a failed mutation, and with IfNeeded run twice after their own change", async () => {
+    const mutations = [`[JSONPatch{op: "remove", path: "/data/missing"}]`, "Object{data: {'a': object.data.a + 'x'}}"];
+    await policy("p", mutations, { failurePolicy: "Ignore", reinvocationPolicy: "IfNeeded" });
+    expect(await create("a", { data: { a: "" } })).toMatchObject({ data: { a: "xx" } });
+  });
+
   it("refuse with their mistakes, unless they are to be lenient", async () => {
     await policy("lenient", ["Object{data: Object.data{a: object.spec}}"], { failurePolicy: "Ignore" });
     expect(await create("a")).not.toHaveProperty("code");

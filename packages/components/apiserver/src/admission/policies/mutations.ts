@@ -9,7 +9,7 @@ import {
   type JSONValue,
   PatchError,
 } from "@lenj/apimachinery";
-import { merge, type Shape } from "@lenj/apimachinery/apply";
+import { checkType, merge, type Shape } from "@lenj/apimachinery/apply";
 import { checkObjectTypes, ListValue, MapValue, toData, type Value } from "@lenj/apimachinery/cel";
 import type { KubeObject } from "../../auth/ports.js";
 
@@ -41,6 +41,11 @@ export function applyOver(
 ): KubeObject {
   checkObjectTypes(configuration);
   const value = { ...(toData(configuration) as JSONObject), apiVersion: formatAPIVersion(kind.group, kind.version), kind: kind.kind };
+  try {
+    checkType({ shape, value });
+  } catch (error) {
+    throw new Error(`error applying patch: failed to convert patch object to typed object: ${(error as Error).message}`);
+  }
   const atomic = atomicParts(shape, value, "");
   if (atomic.length > 0)
     throw new Error(

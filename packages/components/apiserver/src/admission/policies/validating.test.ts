@@ -43,6 +43,22 @@ const create = (name: string, data: Record<string, string> = {}): ReturnType<typ
   post("/api/v1/namespaces/default/configmaps", { metadata: { name }, data });
 
 describe("ValidatingAdmissionPolicies", () => {
+  it.each([
+    [{ expression: "object.immutable" }, "must evaluate to bool but got dyn"],
+    [{ expression: "true", messageExpression: "object.data.a" }, "must evaluate to string but got dyn"],
+    [{ expression: "true", messageExpression: "authorizer.path('/').check('get').reason()" }, "undeclared reference to 'authorizer'"],
+    [{ expression: "namespaceObject.metadata.owner == ''" }, "undefined field 'owner'"],
+    [{ expression: "Object{} == null" }, "undeclared reference to 'Object'"],
+  ])("may not have %j", async (validation, why) => {
+    const body = { metadata: { name: "p" }, spec: { matchConstraints: rules("configmaps"), validations: [validation] } };
+    expect((await post("/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies", body)).message).toContain(why);
+  });
+
+  it("can ask the authorizer about the resource of the request", async () => {
+    await policy({ validations: [{ expression: "!authorizer.requestResource.check('delete').allowed()", message: "may delete" }] });
+    expect((await create("a")).message).toContain("may delete");
+  });
+
   it("limit the cost of each expression, not only that of all", async () => {
     const check = "authorizer.path('/').check('get').allowed()";
     await policy({ validations: [{ expression: `[${check}, ${check}, ${check}].size() == 3` }] });

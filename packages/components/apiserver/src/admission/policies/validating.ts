@@ -1,7 +1,9 @@
 // ValidatingAdmissionPolicies: expressions that judge writes, with the consequences that their bindings name.
 // Source: k8s.io/apiserver pkg/admission/plugin/policy/validating/{dispatcher,validator}.go.
 import { StatusError } from "@lenj/apimachinery";
+import { authorizerTypes } from "@lenj/apimachinery/cel";
 import type { admissionregistrationv1 } from "@lenj/proto/k8s";
+import { annotationJSON } from "../../audit/notes.js";
 import type { KubeObject } from "../../auth/ports.js";
 import { withAuthorizer } from "../expressions/authorizer.js";
 import {
@@ -15,7 +17,7 @@ import {
 import type { AdmissionAttributes, AdmissionDependencies, AdmissionPlugin, AdmissionTools } from "../ports.js";
 import { aggregate, forbid } from "../refusal.js";
 import { BoundPolicies, type BoundPolicy, compiledOnce } from "./bound-policies.js";
-import { conditionEnvironment, declareVariables, PolicyEvaluation, type PolicyScope } from "./variables.js";
+import { declareVariables, PolicyEvaluation, type PolicyScope } from "./variables.js";
 
 type Policy = KubeObject & admissionregistrationv1.ValidatingAdmissionPolicy;
 
@@ -55,7 +57,7 @@ export function validatingPolicies(tools: AdmissionDependencies & AdmissionTools
   const evaluate = async (bound: BoundPolicy<Policy>, write: AdmissionAttributes): Promise<Findings> => {
     const { policy } = bound;
     const { object = null, facts } = await policies.factsFor(bound, write);
-    return withAuthorizer(tools.authorizer, write, (authorizer) => judge(policy, compile(policy), { ...facts, object, authorizer }));
+    return withAuthorizer(tools.authorizer, write, (authorizer) => judge(policy, compile(policy), { ...facts, object, ...authorizer }));
   };
 
   return {
@@ -70,7 +72,6 @@ export function validatingPolicies(tools: AdmissionDependencies & AdmissionTools
         const { denials, annotations, mistakes } = await evaluate(item, write);
         for (const [key, value] of annotations)
           published.set(key, (published.get(key) ?? new Set()).add(value.slice(0, annotationCharsMax)));
-        for (const message of mistakes) refusals.push({ text: refusalText(policy, binding, message), reason: "" });
         const actions = binding?.spec?.validationActions ?? [];
         for (const { index, message, reason } of denials) {
           const [policyName, bindingName] = [policy.metadata?.name, binding?.metadata?.name];
@@ -79,9 +80,10 @@ export function validatingPolicies(tools: AdmissionDependencies & AdmissionTools
             write.addWarning(`Validation failed for ValidatingAdmissionPolicy '${policyName}' with binding '${bindingName}': ${message}`);
           if (actions.includes("Audit")) {
             const failure = { message, policy: policyName, binding: bindingName, expressionIndex: index, validationActions: actions };
-            write.addAuditAnnotation("validation.policy.admission.k8s.io/validation_failure", JSON.stringify([failure]));
+            write.addAuditAnnotation("validation.policy.admission.k8s.io/validation_failure", annotationJSON([failure]));
           }
         }
+        for (const message of mistakes) refusals.push({ text: refusalText(policy, binding, message), reason: "" });
       }
       for (const [key, values] of published) write.addAuditAnnotation(key, [...values].join(", "));
       const [first] = refusals;
@@ -92,14 +94,14 @@ export function validatingPolicies(tools: AdmissionDependencies & AdmissionTools
 
 function compilePolicy({ spec = {} }: Policy): CompiledPolicy {
   const hasParams = spec.paramKind !== undefined;
-  const scope = declareVariables(spec.variables, { hasParams });
+  const scope = declareVariables(spec.variables, hasParams);
   return {
     scope,
-    conditions: compileConditions(spec.matchConditions, conditionEnvironment({ hasParams })),
+    conditions: compileConditions(spec.matchConditions, hasParams),
     validations: (spec.validations ?? []).map((rule) => ({
       rule,
-      check: compileExpression(rule.expression ?? "", scope.environment, "bool"),
-      message: rule.messageExpression ? compileExpression(rule.messageExpression, scope.environment, "string") : undefined,
+      check: compileExpression(rule.expression ?? "", scope.environment),
+      message: rule.messageExpression ? compileExpression(rule.messageExpression, scope.messageEnvironment) : undefined,
     })),
     annotations: (spec.auditAnnotations ?? []).map(({ key = "", valueExpression = "" }) => ({
       key,
@@ -129,8 +131,9 @@ function judge(policy: Policy, compiled: CompiledPolicy, data: Readonly<Record<s
     return [{ index, message: isUsable ? text : rule.message?.trim() || `failed expression: ${expression.trim()}`, reason }];
   });
   if (evaluation.isOutOfBudget) return { ...nothingFound, denials: isLenient ? [] : [{ index: 0, message: outOfBudget, reason: "" }] };
-  // Annotations have a budget of their own.
-  const annotating = new PolicyEvaluation(scope, data);
+  // Annotations have a budget of their own. They compile with the authorizer, but run without it.
+  const unauthorized = Object.entries(data).filter(([name]) => !(name in authorizerTypes));
+  const annotating = new PolicyEvaluation(scope, Object.fromEntries(unauthorized));
   const published: (readonly [string, string])[] = [];
   const mistakes: string[] = [];
   for (const { key, expression, value } of annotations) {

@@ -1,9 +1,11 @@
 // Expressions of policies: what they may name, and variables that are worked out when one asks for them.
 // Source: k8s.io/apiserver pkg/admission/plugin/cel/{compile,composition,condition}.go.
 import {
+  authorizerTypes,
   CelError,
   type CelType,
   createEnvironment,
+  createMutationEnvironment,
   dynType,
   type Environment,
   LazyObject,
@@ -23,37 +25,42 @@ export interface PolicyVariable extends Compiled {
 
 export interface PolicyScope {
   readonly variables: readonly PolicyVariable[];
+  /** For validations and audit annotations. */
   readonly environment: Environment;
+  /** Without the authorizer. */
+  readonly messageEnvironment: Environment;
+  /** With the types `Object` and `JSONPatch`. */
+  readonly mutationEnvironment: Environment;
 }
 
-/** In which the match conditions of a policy are evaluated: before its variables. */
-export function conditionEnvironment({ hasParams }: { readonly hasParams: boolean }): Environment {
-  return createEnvironment({ variables: { ...writeVariables, ...(hasParams && { params: dynType }) } });
-}
-
-/** Each variable may name those before it. `typeNamed` finds types of objects that expressions may make. */
-export function declareVariables(
-  declared: readonly admissionregistrationv1.Variable[] = [],
-  { hasParams, typeNamed }: { readonly hasParams: boolean; readonly typeNamed?: (name: string) => CelType | undefined },
-): PolicyScope {
+/** Each variable may name those before it. */
+export function declareVariables(declared: readonly admissionregistrationv1.Variable[] = [], hasParams: boolean): PolicyScope {
   const fields: Record<string, CelType> = {};
-  const environmentNow = (): Environment =>
-    createEnvironment({
+  const environmentNow = (more: object, create = createEnvironment): Environment =>
+    create({
       variables: {
         ...writeVariables,
-        namespaceObject: dynType,
+        ...more,
         ...(hasParams && { params: dynType }),
         variables: structType("kubernetes.variables", fields),
       },
-      ...(typeNamed && { typeNamed }),
     });
   const variables = declared.map(({ name = "", expression = "" }): PolicyVariable => {
-    const compiled = compileExpression(expression, environmentNow());
-    fields[name] = compiled.program?.type ?? dynType;
+    const compiled = compileExpression(expression, environmentNow(authorizerTypes));
+    fields[name] = variableType(compiled.program?.type ?? dynType);
     return { name, expression, ...compiled };
   });
-  return { variables, environment: environmentNow() };
+  return {
+    variables,
+    environment: environmentNow(authorizerTypes),
+    messageEnvironment: environmentNow({}),
+    mutationEnvironment: environmentNow(authorizerTypes, createMutationEnvironment),
+  };
 }
+
+/** Only scalars, lists and maps keep their type in a variable. */
+const variableType = (type: CelType): CelType =>
+  ["struct", "opaque", "type"].includes(type.kind) ? dynType : { ...type, params: type.params.map(variableType) };
 
 /** Evaluates expressions of one policy about one write, within one budget. */
 export class PolicyEvaluation {

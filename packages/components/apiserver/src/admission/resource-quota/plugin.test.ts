@@ -23,6 +23,10 @@ function namespaceWith(...quotas: ResourceQuota[]): { attempt: (facts: WriteFact
   const reader = new MemoryReader();
   reader.put(resourceQuotas, ...quotas);
   const plugin = resourceQuota({
+    limitedResources: [
+      { resource: "pods", matchContains: ["example.com/"] },
+      { resource: "pods", matchScopes: [{ scopeName: "Terminating", operator: "Exists" }] },
+    ],
     reader,
     changer: reader,
     clock: new ManualClock(),
@@ -53,6 +57,18 @@ const pod = (cpu?: string): object => ({
 });
 
 describe("ResourceQuota", () => {
+  it("allows what its configuration limits only under a quota that covers it", async () => {
+    const containers = [{ name: "c", resources: { requests: { "example.com/gpu": "1" } } }];
+    const [device, deadline] = [{ containers }, { containers: [], activeDeadlineSeconds: 1 }].map((spec) => ({
+      of: "/pods",
+      object: { ...pod(), spec },
+    })) as [WriteFacts, WriteFacts];
+    expect(await namespaceWith().attempt(device)).toContain("insufficient quota to consume: requests.example.com/gpu");
+    expect(await namespaceWith(quota("q", { "requests.example.com/gpu": "1" })).attempt(device)).toBe("admitted");
+    expect(await namespaceWith().attempt(deadline)).toBe("insufficient quota to match these scopes: [{Terminating Exists []}]");
+    expect(await namespaceWith(quota("q", { pods: "1" }, undefined, ["Terminating"])).attempt(deadline)).toBe("admitted");
+  });
+
   it("gives a burst of writes exactly what is left", async () => {
     const { attempt, used } = namespaceWith(quota("q", { pods: "10", "requests.cpu": "1" }, { pods: "2", "requests.cpu": "200m" }));
     const answers = await Promise.all(Array.from({ length: 20 }, () => attempt({ of: "/pods", object: pod("100m") })));

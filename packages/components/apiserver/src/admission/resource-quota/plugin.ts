@@ -2,31 +2,34 @@
 // Source: k8s.io/apiserver pkg/admission/plugin/resourcequota.
 
 import { quotaRulesOf } from "@lenj/api/quota";
-import { hasReason, newForbidden } from "@lenj/apimachinery";
+import { hasReason } from "@lenj/apimachinery";
 import { ignoring } from "@lenj/base";
 import type { AdmissionDependencies, AdmissionPlugin, AdmissionTools } from "../ports.js";
+import { forbid } from "../refusal.js";
 import { judge, type QuotaClaim, type ResourceQuota, type Verdict } from "./charge.js";
+import { checkCoverage } from "./coverage.js";
 import { QuotaLedger } from "./ledger.js";
 
 const resourceQuotas = { group: "", resource: "resourcequotas" };
 
-export function resourceQuota({ reader, clock, changer }: AdmissionDependencies & AdmissionTools): AdmissionPlugin {
+export function resourceQuota({ reader, clock, changer, limitedResources = [] }: AdmissionDependencies & AdmissionTools): AdmissionPlugin {
   const ledger = new QuotaLedger(changer);
   return {
     name: "ResourceQuota",
     handles: (operation) => operation === "CREATE" || operation === "UPDATE",
-    validate: async ({ namespace, resource, subresource, operation, object, oldObject, name, dryRun }) => {
+    validate: async (write) => {
+      const { namespace, resource, subresource, operation, object, oldObject, dryRun } = write;
       const isNamespace = resource.group === "" && resource.resource === "namespaces";
       if (namespace === "" || isNamespace || resource.resource === "events" || object === undefined) return;
       const quotas = reader.list<ResourceQuota>(resourceQuotas, namespace);
-      if (quotas.length === 0) return;
+      if (quotas.length === 0 && limitedResources.length === 0) return;
       const rules = quotaRulesOf(resource);
       const claim: QuotaClaim = { rules, operation, subresource, object, old: oldObject, nowMs: clock.wallMs() };
       if (!rules.isCharged(claim)) return;
+      checkCoverage(write, claim, quotas, limitedResources);
       const concerned = quotas.map((quota) => ({ quota, expected: judge(quota, claim) })).filter(({ expected }) => expected !== undefined);
       const refuseBy = (verdict: Verdict): void => {
-        if (verdict !== undefined && "refusal" in verdict)
-          throw newForbidden(resource, name || (object.metadata?.name ?? ""), verdict.refusal);
+        if (verdict !== undefined && "refusal" in verdict) throw forbid(write, verdict.refusal);
       };
       if (dryRun) {
         for (const { expected } of concerned) refuseBy(expected);

@@ -2,7 +2,7 @@
 // Source: k8s.io/apiserver pkg/admission/plugin/webhook/mutating.
 
 import { applyJSONPatch, cloneJSON, newInternalError, semanticEqual } from "@lenj/apimachinery";
-import { stringifyExactJSON } from "@lenj/apimachinery/schema";
+import { annotationJSON } from "../../audit/notes.js";
 import type { KubeObject } from "../../auth/ports.js";
 import { Rounds } from "../matching/rounds.js";
 import { convertTo } from "../matching/versioned.js";
@@ -20,14 +20,17 @@ export function mutatingWebhooks(tools: AdmissionDependencies & AdmissionTools):
     const place = `webhook.admission.k8s.io/round_${write.isReinvocation ? 1 : 0}_index_${index}`;
     const note = (mutated: boolean): void =>
       write.addAuditAnnotation(`mutation.${place}`, JSON.stringify({ configuration, webhook: name, mutated }));
-    const outcome = await webhooks.ask(invocation, write);
+    const outcome = await webhooks.ask(invocation, write).catch((error: unknown) => {
+      note(false);
+      throw error;
+    });
     if ("failure" in outcome) {
       note(false);
       if (failurePolicy !== "Ignore") throw failedClosed(outcome.failure);
       write.addAuditAnnotation(`failed-open.mutation.${place}`, name);
       return false;
     }
-    const { patch } = outcome.response;
+    const { patch } = outcome;
     const before = invocation.objects.object;
     if (patch.length > 0 && before === undefined)
       throw newInternalError(
@@ -36,7 +39,11 @@ export function mutatingWebhooks(tools: AdmissionDependencies & AdmissionTools):
     const isChanged = patch.length > 0 && before !== undefined && (await patched(invocation, patch, write));
     note(isChanged);
     if (patch.length > 0)
-      write.addAuditAnnotation(`patch.${place}`, stringifyExactJSON({ configuration, webhook: name, patch, patchType: "JSONPatch" }));
+      write.addAuditAnnotation(
+        `patch.${place}`,
+        annotationJSON({ configuration, webhook: name, patch, patchType: "JSONPatch" }),
+        "Request",
+      );
     return isChanged;
   };
 

@@ -20,8 +20,9 @@ export interface ReviewResponse {
   readonly status?: metav1.Status;
   readonly warnings: readonly string[];
   readonly auditAnnotations: Readonly<Record<string, string>>;
-  /** Operations of a JSON patch. */
-  readonly patch: readonly object[];
+  /** In base64; empty for none. */
+  readonly patch: string;
+  readonly patchType: string;
 }
 
 /** Undefined: the webhook understands no version that this server knows. */
@@ -56,26 +57,62 @@ export function readResponse(answer: unknown, review: Review, isMutating: boolea
     if (!isMutating && patch) throw new Error("validating webhook may not return response.patch");
     if (!isMutating && patchType !== undefined && patchType !== null)
       throw new Error("validating webhook may not return response.patchType");
-    if (isMutating && patch && !patchType) throw new Error("webhook returned response.patch but not response.patchType");
-    if (isMutating && !patch && patchType) throw new Error("webhook returned response.patchType but not response.patch");
-    if (isMutating && patchType && patchType !== "JSONPatch") throw new Error(`unsupported patch type ${JSON.stringify(patchType)}`);
+    if (isMutating && patch && patchType == null) throw new Error("webhook returned response.patch but not response.patchType");
+    if (patch && patchType === "") throw new Error('webhook returned invalid response.patchType of ""');
+    if (isMutating && !patch && patchType != null) throw new Error("webhook returned response.patchType but not response.patch");
   }
   return {
     allowed: allowed === true,
     ...(isJSONObject(status) && { status: status as metav1.Status }),
     warnings: warnings ?? [],
     auditAnnotations: auditAnnotations ?? {},
-    patch: isMutating && patch ? decodePatch(patch) : [],
+    patch: (isMutating && patch) || "",
+    patchType: isStrict ? (patchType ?? "") : "JSONPatch",
   };
 }
 
-function decodePatch(text: string): object[] {
+/** Throws Error for a patch that cannot be used. */
+export function decodePatch({ patch, patchType }: ReviewResponse): object[] {
+  let operations: unknown;
   try {
-    const patch = parseExactJSON(decodeUTF8(decodeBase64(text)));
-    if (Array.isArray(patch) || patch === null) return patch ?? [];
-    throw new Error("json: cannot unmarshal object into Go value of type jsonpatch.Patch");
+    operations = patch === "" ? [] : (parseExactJSON(decodeUTF8(decodeBase64(patch))) ?? []);
+    if (!Array.isArray(operations))
+      throw new Error(`json: cannot unmarshal ${jsonTypeOf(operations)} into Go value of type jsonpatch.Patch`);
   } catch (error) {
     throw new Error(`received undecodable patch in webhook response: ${(error as Error).message}`);
+  }
+  if (operations.length > 0 && patchType !== "JSONPatch") throw new Error(`unsupported patch type ${JSON.stringify(patchType)}`);
+  return operations;
+}
+
+/** The fields of a response: their JSON type, their type in Go, and the struct that holds them. */
+const responseFields: readonly (readonly [path: string, json: string, go: string, struct?: string])[] = [
+  ["response", "object", "v1.AdmissionResponse", "AdmissionReview"],
+  ["response.uid", "string", "types.UID"],
+  ["response.allowed", "bool", "bool"],
+  ["response.patch", "string", "[]uint8"],
+  ["response.patchType", "string", "v1.PatchType"],
+  ["response.warnings", "array", "[]string"],
+  ["response.auditAnnotations", "object", "map[string]string"],
+  ["response.status", "object", "v1.Status"],
+  ["response.status.code", "number", "int32", "Status"],
+  ["response.status.message", "string", "string", "Status"],
+  ["response.status.status", "string", "string", "Status"],
+  ["response.status.reason", "string", "v1.StatusReason", "Status"],
+];
+
+const jsonTypeOf = (value: unknown): string => (Array.isArray(value) ? "array" : typeof value === "boolean" ? "bool" : typeof value);
+
+/** Throws Error for a field that Go could not decode. That is a failed call, so the failurePolicy decides. */
+export function checkTypes(answer: unknown): void {
+  for (const [path, json, go, struct = "AdmissionResponse"] of responseFields) {
+    const check = (value: unknown, wanted: string, type: string): void => {
+      if (value != null && jsonTypeOf(value) !== wanted)
+        throw new Error(`json: cannot unmarshal ${jsonTypeOf(value)} into Go struct field ${struct}.${path} of type ${type}`);
+    };
+    const value = path.split(".").reduce((parent, name) => (parent as Record<string, unknown> | undefined)?.[name], answer);
+    check(value, json, go);
+    if (go.endsWith("]string")) for (const item of Object.values(value ?? {})) check(item, "string", "string");
   }
 }
 

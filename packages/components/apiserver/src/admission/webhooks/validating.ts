@@ -16,7 +16,7 @@ export function validatingWebhooks(tools: AdmissionDependencies & AdmissionTools
       const answers = await Promise.allSettled(
         wanted.map(async (invocation, position) => {
           const outcome = await webhooks.ask(invocation, write);
-          if ("response" in outcome) return;
+          if ("patch" in outcome) return;
           const { name = "", failurePolicy } = invocation.webhook;
           if (failurePolicy !== "Ignore") throw failedClosed(outcome.failure);
           write.addAuditAnnotation(`failed-open.validating.webhook.admission.k8s.io/round_0_index_${position}`, name);

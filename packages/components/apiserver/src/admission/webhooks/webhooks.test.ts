@@ -25,13 +25,15 @@ let test: TestAssembly;
 let front: TestFront;
 let hooks: Record<string, Hook>;
 let asked: string[];
+let lastTimeout: string;
 
 beforeEach(async () => {
   hooks = {};
   asked = [];
   const call = async ({ url = "" }: WebhookTarget, body: object): Promise<unknown> => {
     const { request, apiVersion, kind } = body as { request: Request; apiVersion: string; kind: string };
-    const [, name = ""] = /^https:\/\/(\w+)\/\?timeout=10s$/.exec(url) ?? [];
+    const [, name = "", timeout = ""] = /^https:\/\/(\w+)\/\?timeout=(\d+s)$/.exec(url) ?? [];
+    lastTimeout = timeout;
     asked.push(`${name} ${request.operation} ${request.object?.metadata?.name ?? ""}`);
     return { apiVersion, kind, response: { uid: request.uid, ...(await (hooks[name] as Hook)(request)) } };
   };
@@ -65,6 +67,27 @@ const create = (name: string, more: object = {}): ReturnType<TestFront["request"
   front.request("POST", "/api/v1/namespaces/default/configmaps", { body: { metadata: { name }, ...more } });
 
 describe("validating webhooks", () => {
+  it("learn their timeout, or the time that the request has left", async () => {
+    await configure("Validating", { a: { does: () => allow } });
+    await create("a");
+    expect(lastTimeout).toBe("10s");
+    await front.request("POST", "/api/v1/namespaces/default/configmaps?timeout=2500ms", { body: { metadata: { name: "b" } } });
+    expect(lastTimeout).toBe("3s");
+  });
+
+  it.each([
+    [{ allowed: "true" }, "string into Go struct field AdmissionResponse.response.allowed of type bool"],
+    [{ allowed: true, warnings: "text" }, "string into Go struct field AdmissionResponse.response.warnings of type []string"],
+    [
+      { allowed: true, auditAnnotations: { a: 1 } },
+      "number into Go struct field AdmissionResponse.response.auditAnnotations of type string",
+    ],
+    [{ allowed: true, status: { code: "200" } }, "string into Go struct field Status.response.status.code of type int32"],
+  ])("fail with the response %j", async (response, why) => {
+    await configure("Validating", { a: { does: () => response } });
+    expect((await create("a")).document).toMatchObject({ code: 500, message: expect.stringContaining(`json: cannot unmarshal ${why}`) });
+  });
+
   it("see the write and may refuse it in their own words", async () => {
     let seen: Request | undefined;
     await configure("Validating", {

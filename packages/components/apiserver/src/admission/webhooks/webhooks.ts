@@ -6,14 +6,16 @@
 import { generateUID, newBadRequest, newForbidden, newInternalError, type StatusError } from "@lenj/apimachinery";
 import type { admissionregistrationv1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../../auth/ports.js";
+import { deadlineMsOf } from "../../request/webhook-time.js";
 import { withAuthorizer } from "../expressions/authorizer.js";
 import { type Condition, checkConditions, compileConditions } from "../expressions/conditions.js";
 import { requestData } from "../expressions/request-data.js";
 import { type MatchConstraints, Matcher, type Target } from "../matching/matcher.js";
 import { isExemptFromWebhooks } from "../matching/rules.js";
 import { type VersionedObjects, versionedObjects } from "../matching/versioned.js";
+import type { WebhookUsers } from "../optional/rules.js";
 import type { AdmissionAttributes, AdmissionDependencies, AdmissionTools } from "../ports.js";
-import { makeReview, type ReviewResponse, readResponse, rejection } from "./review.js";
+import { checkTypes, decodePatch, makeReview, type ReviewResponse, readResponse, rejection } from "./review.js";
 
 type Webhook = admissionregistrationv1.ValidatingWebhook & admissionregistrationv1.MutatingWebhook;
 type Configuration = KubeObject & { readonly webhooks?: readonly Webhook[] };
@@ -33,7 +35,7 @@ export interface Invocation extends ConfiguredWebhook {
   readonly objects: VersionedObjects;
 }
 
-export type Outcome = { readonly response: ReviewResponse } | { readonly failure: Error };
+export type Outcome = { readonly patch: readonly object[] } | { readonly failure: Error };
 
 const defaultTimeoutSeconds = 10;
 
@@ -41,11 +43,13 @@ export class Webhooks {
   readonly #resource: "mutatingwebhookconfigurations" | "validatingwebhookconfigurations";
   readonly #tools: AdmissionDependencies & AdmissionTools;
   readonly #matcher: Matcher;
+  readonly #users: WebhookUsers | undefined;
   readonly #compiled = new WeakMap<Configuration, readonly Omit<ConfiguredWebhook, "index">[]>();
 
   constructor(kind: "mutating" | "validating", tools: AdmissionDependencies & AdmissionTools) {
     this.#resource = `${kind}webhookconfigurations`;
     this.#tools = tools;
+    this.#users = tools[`${kind}WebhookUsers`];
     this.#matcher = new Matcher(tools.reader, tools.resources);
   }
 
@@ -77,7 +81,10 @@ export class Webhooks {
     let answer: unknown;
     try {
       const timeoutMs = timeoutSeconds * 1_000;
-      answer = await this.#tools.webhooks.call(withTimeout(clientConfig, timeoutSeconds), review, { timeoutMs, signal: write.signal });
+      const leftSeconds = Math.ceil((deadlineMsOf(write.signal) - this.#tools.clock.monotonicMs()) / 1_000);
+      const config = { ...withTimeout(clientConfig, Math.min(timeoutSeconds, leftSeconds)), ...credentialsFor(clientConfig, this.#users) };
+      answer = await this.#tools.webhooks.call(config, review, { timeoutMs, signal: write.signal });
+      checkTypes(answer);
     } catch (error) {
       write.signal.throwIfAborted();
       return fail(`failed to call webhook: ${(error as Error).message}`);
@@ -91,7 +98,11 @@ export class Webhooks {
     for (const [key, value] of Object.entries(response.auditAnnotations)) write.addAuditAnnotation(`${name}/${key}`, value);
     for (const text of response.warnings) write.addWarning(text);
     if (!response.allowed) throw rejection(name, response.status);
-    return { response };
+    try {
+      return { patch: decodePatch(response) };
+    } catch (error) {
+      return fail((error as Error).message);
+    }
   }
 
   async #holds(
@@ -102,7 +113,7 @@ export class Webhooks {
     const { object = null, oldObject = null } = about.objects;
     const request = requestData(write, about.target);
     const { isMatch, errors } = await withAuthorizer(this.#tools.authorizer, write, (authorizer) =>
-      checkConditions(conditions, { object, oldObject, request, authorizer }),
+      checkConditions(conditions, { object, oldObject, request, ...authorizer }),
     );
     if (errors.length === 0 || webhook.failurePolicy === "Ignore") return isMatch;
     throw newForbidden(write.resource, write.name, errors.length === 1 ? (errors[0] as string) : `[${errors.join(", ")}]`);
@@ -128,6 +139,18 @@ export class Webhooks {
 
 export function failedClosed(failure: Error): StatusError {
   return newInternalError(failure);
+}
+
+/** The most specific user decides. Port 443 may be left out of its name. Source: k8s.io/apiserver pkg/util/webhook/authentication.go. */
+function credentialsFor(
+  { url = "", service }: admissionregistrationv1.WebhookClientConfig,
+  users?: WebhookUsers,
+): WebhookUsers[string] | undefined {
+  if (users === undefined) return undefined;
+  const { hostname, port } = service ? { hostname: `${service.name}.${service.namespace}.svc`, port: service.port } : new URL(url);
+  const hosts = [`${hostname}:${port || 443}`, ...((port || 443) === 443 ? [hostname] : [])];
+  const patterns = hosts.flatMap((host) => host.split(".").map((_, i, labels) => (i === 0 ? host : ["*", ...labels.slice(i)].join("."))));
+  return users[patterns.find((name) => Object.hasOwn(users, name)) ?? "*"];
 }
 
 /** Servers learn how long they are waited for. */

@@ -14,6 +14,7 @@ import { NodeAuthorizer } from "../node/authorizer.js";
 import type { Authorizer, ObjectReader } from "../ports.js";
 import { RBACAuthorizer } from "../rbac/authorizer.js";
 import { accessWebhook } from "../webhooks/webhooks.js";
+import { abacAuthorizer } from "./abac.js";
 import { type AuthorizerEntry, parseAuthorizationConfiguration } from "./configuration.js";
 import { privilegedGroupAuthorizer, unionOf } from "./union.js";
 
@@ -28,6 +29,7 @@ type AuthorizerOptions = Pick<
   APIServerOptions,
   | "authorizationConfig"
   | "authorizationMode"
+  | "authorizationPolicyFile"
   | "authorizationWebhookConfigFile"
   | "authorizationWebhookVersion"
   | "authorizationWebhookCacheAuthorizedTtl"
@@ -47,6 +49,8 @@ export async function createAuthorizer(options: AuthorizerOptions, tools: Author
   const text = readTextFile(file);
   const entries = text === undefined ? entriesOfFlags(options) : readConfiguration(text, file);
   const builtin = new Map<string, Authorizer & { close(): void }>();
+  const policies = readTextFile(options.authorizationPolicyFile);
+  if (policies !== undefined) builtin.set("ABAC", { ...abacAuthorizer(policies), close: () => {} });
   let links = await linksOf(entries, builtin, tools);
   const stopWatching =
     text === undefined
@@ -107,11 +111,12 @@ async function linksOf(
       const { version, kubeconfigFile } = webhook;
       links.push(accessWebhook({ ...tools, target: await readTarget(kubeconfigFile), version }, webhook));
     } else if (type === "AlwaysAllow") links.push({ authorize: () => ({ decision: "allow", reason: "" }) });
-    else if (type === "AlwaysDeny") links.push({ authorize: () => ({ decision: "deny", reason: "Everything is forbidden." }) });
-    else if (type === "Node" || type === "RBAC") {
+    else if (type === "AlwaysDeny") links.push({ authorize: () => ({ decision: "noOpinion", reason: "Everything is forbidden." }) });
+    else if (type === "Node" || type === "RBAC" || builtin.has(type)) {
       const known = getOrInsert(builtin, type, () => (type === "Node" ? new NodeAuthorizer(reader) : new RBACAuthorizer(reader)));
       links.push(known);
-    } else throw new Error(`Unknown --authorization-mode ${JSON.stringify(type)}: must be AlwaysAllow, AlwaysDeny, Node, RBAC or Webhook`);
+    } else
+      throw new Error(`Unknown --authorization-mode ${JSON.stringify(type)}: must be ABAC, AlwaysAllow, AlwaysDeny, Node, RBAC or Webhook`);
   }
   return links;
 }

@@ -26,6 +26,8 @@ const userType = structType("kubernetes.UserInfo", {
 });
 const ofUser = createEnvironment({ variables: { user: userType } });
 
+const credentialID = "authentication.kubernetes.io/credential-id";
+
 type Read = (claims: Claims) => unknown;
 
 /** Throws Error for expressions that do not compile; the function throws Error for claims that make no user. */
@@ -37,7 +39,7 @@ export function compileClaims({
   const { username, groups, uid, extra = [] } = claimMappings;
   const readName = reader(username, "username");
   const readGroups = groups && reader(groups, "groups");
-  const readUID = uid && reader({ prefix: "", ...uid }, "uid");
+  const readUID = uid?.claim || uid?.expression ? reader({ prefix: "", ...uid }, "uid") : undefined;
   const readExtra = extra.map(({ key, valueExpression }) => ({ key, read: evaluator(valueExpression, ofClaims, "claims") }));
   const claimRules = claimValidationRules.map((rule) => ({
     ...rule,
@@ -56,11 +58,13 @@ export function compileClaims({
         throw new Error(`oidc: required claim ${claim} value does not match. Got = ${String(claims[claim])}, want = ${requiredValue}`);
     }
     const extras = readExtra.map(({ key, read }) => [key, texts(read(claims))] as const).filter(([, values]) => values.length > 0);
-    const id = readUID?.(claims);
+    if (typeof claims["jti"] === "string" && claims["jti"] !== "") extras.push([credentialID, [`JTI=${claims["jti"]}`]]);
+    const id = readUID === undefined ? "" : readUID(claims);
+    if (typeof id !== "string") throw new Error("oidc: the uid must be a string");
     const user = {
       username: name,
       groups: texts(readGroups?.(claims)),
-      ...(typeof id === "string" && id !== "" && { uid: id }),
+      ...(id !== "" && { uid: id }),
       ...(extras.length > 0 && { extra: Object.fromEntries(extras) }),
     };
     for (const { check, expression, message } of userRules)
@@ -78,7 +82,8 @@ function reader({ claim = "", prefix = "", expression }: ClaimOrExpression, what
       return undefined;
     }
     // An address that the issuer did not check may be anybody's.
-    if (what === "username" && claim === "email" && claims["email_verified"] === false) throw new Error("oidc: email not verified");
+    if (what === "username" && claim === "email" && "email_verified" in claims && claims["email_verified"] !== true)
+      throw new Error("oidc: email not verified");
     return typeof value === "string" ? prefix + value : texts(value).map((text) => prefix + text);
   };
 }
@@ -99,8 +104,9 @@ function evaluator(expression: string, environment: Environment, variable: strin
   };
 }
 
-/** One text or several; nothing for all else. */
+/** One string, several or none. Throws Error for all else. */
 function texts(value: unknown): string[] {
-  if (typeof value === "string") return value === "" ? [] : [value];
-  return Array.isArray(value) ? value.filter((item): item is string => typeof item === "string" && item !== "") : [];
+  const all: unknown[] = [value ?? []].flat();
+  if (!all.every((item) => typeof item === "string")) throw new Error("oidc: a claim or expression must be a string or a list of strings");
+  return all.filter((item) => item !== "");
 }

@@ -23,6 +23,7 @@ export interface JWTIssuer {
     /** PEM. */
     readonly certificateAuthority?: string;
     readonly audiences: readonly string[];
+    readonly audienceMatchPolicy?: string;
   };
   readonly claimMappings: {
     readonly username: ClaimOrExpression;
@@ -71,14 +72,15 @@ export interface AuthenticationRules {
   readonly anonymous?: AnonymousRules;
 }
 
-/** Throws Error that names what is wrong and where. */
-export function parseAuthenticationConfiguration(text: string): AuthenticationRules {
+/** `ownIssuers` are those of service account tokens. Throws Error that names what is wrong and where. */
+export function parseAuthenticationConfiguration(text: string, ownIssuers: readonly string[] = []): AuthenticationRules {
   const value = (parseYAML(text).value ?? {}) as { kind?: string; jwt?: JWTIssuer[]; anonymous?: WireAnonymous };
   const { kind, jwt = [], anonymous } = value;
   if (kind !== "AuthenticationConfiguration")
     throw new Error(`kind must be AuthenticationConfiguration, not ${JSON.stringify(kind ?? "")}`);
   refuseUnknownFields(value, knownFields);
-  for (const [position, { issuer, claimMappings }] of jwt.entries()) {
+  for (const [position, settings] of jwt.entries()) {
+    const { issuer, claimMappings } = settings;
     const at = `jwt[${position}]`;
     const url = issuer?.url ?? "";
     if (url === "") throw new Error(`${at}.issuer.url: Required value: URL is required`);
@@ -89,8 +91,47 @@ export function parseAuthenticationConfiguration(text: string): AuthenticationRu
       throw new Error(`${at}.issuer.audiences: Required value: at least one jwt[].issuer.audiences is required`);
     checkMapping(claimMappings?.username, `${at}.claimMappings.username`, true);
     checkMapping(claimMappings.groups, `${at}.claimMappings.groups`, false);
+    const [problem] = problemsOf(settings, ownIssuers);
+    if (problem !== undefined) throw new Error(`${at}.${problem}`);
   }
   return { issuers: jwt, ...(anonymous !== undefined && { anonymous: readAnonymous(anonymous) }) };
+}
+
+function* problemsOf(settings: JWTIssuer, ownIssuers: readonly string[]): Generator<string> {
+  const { issuer, claimMappings, claimValidationRules = [] } = settings;
+  const { url, audiences, audienceMatchPolicy = "" } = issuer;
+  const { username, extra = [] } = claimMappings;
+  const invalid = (path: string, value: unknown, why: string): string => `${path}: Invalid value: ${JSON.stringify(value)}: ${why}`;
+  if (ownIssuers.includes(url)) yield invalid("issuer.url", url, `URL must not overlap with disallowed issuers: [${ownIssuers.join(" ")}]`);
+  if (/[?#@]/.test(url)) yield invalid("issuer.url", url, "URL must not contain a query, a fragment, a username or password");
+  if (issuer.discoveryURL === url) yield invalid("issuer.discoveryURL", url, "discoveryURL must be different from URL");
+  if (audienceMatchPolicy !== "MatchAny" && (audiences.length > 1 || audienceMatchPolicy !== ""))
+    yield invalid("issuer.audienceMatchPolicy", audienceMatchPolicy, "audienceMatchPolicy must be MatchAny for multiple audiences");
+  for (const [i, { claim, expression, message, requiredValue }] of claimValidationRules.entries()) {
+    const at = `claimValidationRules[${i}]`;
+    if (claim && expression) yield invalid(at, claim, "claim and expression can't both be set");
+    if (!claim && !expression) yield `${at}: Required value: claim or expression is required`;
+    if (claim && message) yield invalid(`${at}.message`, message, "may not be specified when claim is set");
+    if (expression && requiredValue) yield invalid(`${at}.requiredValue`, requiredValue, "may not be specified when expression is set");
+  }
+  for (const [i, { key }] of extra.entries()) {
+    const at = `claimMappings.extra[${i}].key`;
+    if (!/^[^/]+\/./.test(key)) yield invalid(at, key, 'must be a domain-prefixed path (such as "acme.io/foo")');
+    if (key !== key.toLowerCase()) yield invalid(at, key, "must be lowercase");
+    if (/^([^/]*\.)?(k8s|kubernetes)\.io\//.test(key))
+      yield invalid(at, key, "k8s.io, kubernetes.io and their subdomains are reserved for Kubernetes use");
+  }
+  const expressions = [
+    username.expression,
+    ...extra.map((one) => one.valueExpression),
+    ...claimValidationRules.map((one) => one.expression),
+  ];
+  if (/claims\.\??email\b/.test(username.expression ?? "") && !/claims\.\??email_verified\b/.test(expressions.join(" ")))
+    yield invalid(
+      "claimMappings.username.expression",
+      username.expression,
+      "claims.email_verified must be used in claimMappings.username.expression or claimMappings.extra[*].valueExpression or claimValidationRules[*].expression when claims.email is used in claimMappings.username.expression",
+    );
 }
 
 interface WireAnonymous {
@@ -107,6 +148,8 @@ function readAnonymous({ enabled = false, conditions = [] }: WireAnonymous): Ano
 function checkMapping({ claim, prefix, expression }: ClaimOrExpression = {}, at: string, isRequired: boolean): void {
   if (claim && expression) throw new Error(`${at}: Invalid value: "": claim and expression can't both be set`);
   if (isRequired && !claim && !expression) throw new Error(`${at}: Required value: claim or expression is required`);
+  if (expression && prefix !== undefined)
+    throw new Error(`${at}.prefix: Invalid value: ${JSON.stringify(prefix)}: may not be specified when expression is set`);
   if (claim && prefix === undefined)
     throw new Error(
       `${at}.prefix: Required value: prefix is required when claim is set. It can be set to an empty string to disable prefixing`,

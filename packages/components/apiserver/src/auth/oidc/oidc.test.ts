@@ -48,7 +48,29 @@ function server(
   return { clock, ask: async (bearerToken) => authenticator.authenticate({ bearerToken, headers: new Map() }, signal) };
 }
 
+it.each<[object, object, string]>([
+  [{ audiences: ["a", "b"] }, {}, "audienceMatchPolicy must be MatchAny for multiple audiences"],
+  [{ url: "https://own" }, {}, "URL must not overlap with disallowed issuers"],
+  [{}, { username: { expression: "claims.email" } }, "claims.email_verified must be used"],
+  [{}, { extra: [{ key: "team", valueExpression: "claims.team" }] }, "must be a domain-prefixed path"],
+  [{}, { extra: [{ key: "a.k8s.io/team", valueExpression: "claims.team" }] }, "reserved for Kubernetes use"],
+])("refuses an issuer with %j and the mappings %j", (issuer, mappings, why) => {
+  const jwt = [{ issuer: { url, audiences: ["a"], ...issuer }, claimMappings: { username: { claim: "sub", prefix: "" }, ...mappings } }];
+  expect(() => parseAuthenticationConfiguration(JSON.stringify({ kind: "AuthenticationConfiguration", jwt }), ["https://own"])).toThrow(
+    why,
+  );
+});
+
 describe("identity tokens", () => {
+  it("name their credential, and are bad with a claim of the wrong type", async () => {
+    const { ask } = server([issuerOfFlags({ ...flags, oidcUsernameClaim: "email" }, undefined)]);
+    const askWith = async (claims: object): Promise<AuthenticationResult> =>
+      ask(await token(one, { email: "a@b.c", tenant: "a", ...claims }));
+    expect(await askWith({ jti: "7" })).toMatchObject({ user: { extra: { "authentication.kubernetes.io/credential-id": ["JTI=7"] } } });
+    expect(await askWith({ roles: [1] })).toMatchObject({ outcome: "invalid" });
+    expect(await askWith({ email_verified: "false" })).toMatchObject({ outcome: "invalid" });
+  });
+
   it("name users and groups as the flags say", async () => {
     const { ask } = server([issuerOfFlags(flags, undefined)]);
     expect(await ask(await token(one, { sub: "ann", roles: ["dev", "ops"], tenant: "a" }))).toEqual({
@@ -129,8 +151,8 @@ anonymous: { enabled: true, conditions: [{ path: /livez }] }
 jwt:
   - issuer: { url: "https://first.example.com", audiences: [a] }
     claimMappings: { username: { claim: sub, prefix: "" } }
-  - issuer: { url: "${url}", audiences: [x, lenj] }
-    claimValidationRules: [{ expression: "claims.hd == 'example.com'", message: strangers }]
+  - issuer: { url: "${url}", audiences: [x, lenj], audienceMatchPolicy: MatchAny }
+    claimValidationRules: [{ expression: "claims.hd == 'example.com' && claims.?email_verified.orValue(true)", message: strangers }]
     claimMappings:
       username: { expression: "claims.email.split('@')[0]" }
       groups: { expression: "claims.roles.filter(role, role != 'admin')" }

@@ -5,7 +5,7 @@ import { signJWT } from "@lenj/component-base/jwt";
 import { MemoryReader } from "../../testing/memory-reader.js";
 import type { AuthenticationResult, KubeObject } from "../ports.js";
 import { ServiceAccountAuthenticator } from "./authenticator.js";
-import { readTokenKeys, type TokenKeys } from "./token-keys.js";
+import { readTokenKeys, type TokenKeys, type TokenSettings } from "./token-keys.js";
 import { tokenRequestHandler } from "./token-requests.js";
 
 const core = (resource: string): { group: string; resource: string } => ({ group: "", resource });
@@ -26,7 +26,7 @@ interface Setting {
   request(spec: object, account?: string, metadata?: object): Promise<{ token: string; expirationTimestamp: string }>;
 }
 
-function setting(own = keys): Setting {
+function setting(own = keys, more: Partial<TokenSettings> = {}): Setting {
   const reader = new MemoryReader();
   const clock = new ManualClock();
   reader.put(core("serviceaccounts"), { metadata: { namespace: "ns", name: "sa", uid: "sa-uid" } } as KubeObject);
@@ -37,7 +37,7 @@ function setting(own = keys): Setting {
   } as KubeObject);
   reader.put(core("secrets"), { metadata: { namespace: "ns", name: "s", uid: "secret-uid" } } as KubeObject);
   const authenticator = new ServiceAccountAuthenticator(own, settings, reader, clock);
-  const handler = tokenRequestHandler(own, settings, { reader, clock, random: new SeededRandom(1) });
+  const handler = tokenRequestHandler(own, { ...settings, ...more }, { reader, clock, random: new SeededRandom(1) });
   return {
     reader,
     clock,
@@ -60,6 +60,21 @@ function claimsOf(token: string): Record<string, unknown> & { exp: number } {
 }
 
 describe("token requests", () => {
+  it("are shortened to the server's maximum, and extended for pods only if it allows that", async () => {
+    const { request, clock } = setting(keys, { secondsMax: 7_200, isExtending: false });
+    expect((await request({ expirationSeconds: 86_400 })).expirationTimestamp).toBe("2026-01-01T02:00:00Z");
+    expect(claimsOf((await request({ ...toPod, expirationSeconds: 3_607 })).token).exp).toBe(clock.wallMs() / 1_000 + 3_607);
+  });
+
+  it("make tokens whose use after their nominal end is noted for the audit log", async () => {
+    const { request, check, clock } = setting();
+    const { token } = await request({ ...toPod, expirationSeconds: 3_607 });
+    await clock.advance(3_610_000);
+    expect(await check(token)).toHaveProperty("annotations", {
+      "authentication.k8s.io/stale-token": "subject: system:serviceaccount:ns:sa, seconds after warning threshold: 3",
+    });
+  });
+
   it.each(["ec", "rsa"] as const)("make tokens that %s keys vouch for", async (type) => {
     const { check, request } = setting(keyPair(type));
     const { token, expirationTimestamp } = await request(toPod);

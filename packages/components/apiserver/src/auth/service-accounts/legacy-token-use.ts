@@ -28,6 +28,7 @@ export class LegacyTokenUse {
   get hook(): PostStartHook {
     return {
       name: "start-legacy-token-tracking-controller",
+      isOptional: true,
       run: async ({ writer, signal }) => {
         this.#writer = writer;
         // The hooks run side by side, and this one needs a namespace.

@@ -13,6 +13,12 @@ export interface TokenSettings {
   /** New tokens name the first issuer. Tokens of all issuers are accepted. */
   readonly issuers: readonly [string, ...string[]];
   readonly audiences: readonly string[];
+  /** A longer request is shortened. Default: no limit. */
+  readonly secondsMax?: number | undefined;
+  /** Whether a pod's default token outlives the time that it was requested for. Default: true. */
+  readonly isExtending?: boolean;
+  /** False: a request with the UID of another account only gets a warning. */
+  readonly checksUID?: boolean;
 }
 
 export interface Claims {
@@ -24,6 +30,7 @@ export interface Claims {
   readonly jti?: string;
   readonly "kubernetes.io"?: {
     readonly namespace?: string;
+    readonly warnafter?: number;
     readonly serviceaccount?: { readonly name?: string; readonly uid?: string };
     readonly pod?: { readonly name?: string; readonly uid?: string };
     readonly secret?: { readonly name?: string; readonly uid?: string };

@@ -25,7 +25,7 @@ export function tokenRequestHandler(
   settings: TokenSettings,
   { reader, clock, random }: { readonly reader: ObjectReader; readonly clock: Clock; readonly random: Random },
 ): ReviewHandler {
-  return async ({ namespace, name, object, signal, validate, audit }) => {
+  return async ({ namespace, name, object, signal, validate, audit, warnings }) => {
     if (keys.signing === undefined) throw newInternalError(new Error("no signing key is set up for service account tokens"));
     const request = object as KubeObject & authenticationv1.TokenRequest;
     checkSubject(request, { namespace, name });
@@ -34,14 +34,15 @@ export function tokenRequestHandler(
     const [wantedUID, accountUID] = [request.metadata?.uid, account.metadata?.uid];
     if (wantedUID && wantedUID !== accountUID) {
       const why = `the UID in the token request (${wantedUID}) does not match the UID of the service account (${accountUID})`;
-      throw newConflict({ group: "authentication.k8s.io", resource: "TokenRequest" }, name, why);
+      if (settings.checksUID !== false) throw newConflict({ group: "authentication.k8s.io", resource: "TokenRequest" }, name, why);
+      warnings?.add(`${why} but TokenRequestServiceAccountUIDValidation is not enabled. In the future, this will return a conflict error`);
     }
     const asked = request.spec?.expirationSeconds ?? defaultSeconds;
     if (asked < shortestSeconds) throw invalidDuration(asked, "may not specify a duration less than 10 minutes");
     if (asked > longestSeconds) throw invalidDuration(asked, "may not specify a duration larger than 2^32 seconds");
     const audiences = (request.spec?.audiences ?? []).length > 0 ? [...(request.spec?.audiences ?? [])] : [...settings.audiences];
-    const metadata = { ...request.metadata, name, namespace, uid: accountUID, creationTimestamp: formatTime(clock.wallMs()) };
-    const completed = { ...request, metadata, spec: { ...request.spec, audiences, expirationSeconds: asked } } as KubeObject;
+    const metadata = { ...request.metadata, name, namespace, uid: wantedUID || accountUID, creationTimestamp: formatTime(clock.wallMs()) };
+    const completed = { ...request, metadata, spec: { ...request.spec, audiences, expirationSeconds: asked } };
     await validate?.(completed);
     // Clients in Go send null for what they leave out.
     const bound = request.spec?.boundObjectRef ?? undefined;
@@ -51,11 +52,16 @@ export function tokenRequestHandler(
       throw newBadRequest(
         `cannot bind token for serviceaccount ${JSON.stringify(name)} to pod running with different serviceaccount name.`,
       );
+    const seconds = Math.min(asked, settings.secondsMax ?? asked);
+    if (seconds < asked) warnings?.add(`requested expiration of ${asked} seconds shortened to ${seconds} seconds`);
     const nowSeconds = Math.floor(clock.wallMs() / 1_000);
     // Only for the API's own audience: others may not know that the token was to be reloaded.
     const isExtended =
-      asked === defaultPodSeconds && bound?.kind === "Pod" && audiences.every((audience) => settings.audiences.includes(audience));
-    const expires = nowSeconds + (isExtended ? extendedSeconds : asked);
+      settings.isExtending !== false &&
+      seconds === defaultPodSeconds &&
+      bound?.kind === "Pod" &&
+      audiences.every((audience) => settings.audiences.includes(audience));
+    const expires = nowSeconds + (isExtended ? extendedSeconds : seconds);
     const pod = bound?.kind === "Pod" ? (target as (KubeObject & corev1.Pod) | undefined) : undefined;
     const nodeName = pod?.spec?.nodeName;
     // A pod may be there before its node is: its name is something, too.
@@ -76,13 +82,13 @@ export function tokenRequestHandler(
         ...(node && { node }),
         ...(bound?.kind === undefined ? {} : { [bound.kind.toLowerCase()]: { name: bound.name, uid: target?.metadata?.uid } }),
         serviceaccount: { name, uid: account.metadata?.uid },
-        ...(isExtended ? { warnafter: nowSeconds + asked } : {}),
+        ...(isExtended ? { warnafter: nowSeconds + seconds } : {}),
       },
       nbf: nowSeconds,
       sub: `system:serviceaccount:${namespace}:${name}`,
     });
-    const expirationTimestamp = formatTime((nowSeconds + asked) * 1_000);
-    return { ...completed, status: { token, expirationTimestamp } } as KubeObject;
+    const expirationTimestamp = formatTime((nowSeconds + seconds) * 1_000);
+    return { ...completed, spec: { ...completed.spec, expirationSeconds: seconds }, status: { token, expirationTimestamp } } as KubeObject;
   };
 }
 

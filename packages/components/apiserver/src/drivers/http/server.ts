@@ -6,6 +6,7 @@ import { once } from "node:events";
 import { createServer as createHTTP1Server, type Server as HTTP1Server, type IncomingMessage } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import type { Duplex } from "node:stream";
+import type { SecureContextOptions } from "node:tls";
 import { closerOf, closingOnTimeout, serverTimeouts, startTimeouts } from "@lenj/base";
 import { TLSServer } from "@lenj/grpc";
 import type { Exchange } from "../../rest/exchange.js";
@@ -18,11 +19,21 @@ const keepAliveMs = 15_000;
 /** HTTP/1.1 between two requests. Longer than clients keep a connection for their next one. */
 const idleMsMax = 120_000;
 
+export interface ServerTLS {
+  readonly cert: string;
+  readonly key: string;
+  readonly clientCA: string | undefined;
+  /** Default: TLSv1.2. */
+  readonly minVersion?: "TLSv1.2" | "TLSv1.3";
+  /** IANA names, for TLS 1.2. Default: those of Node.js. */
+  readonly cipherSuites?: readonly string[];
+}
+
 export interface HTTPServerOptions {
   readonly address: string;
   /** 0 picks a free port. */
   readonly port: number;
-  readonly tls: { readonly cert: string; readonly key: string; readonly clientCA: string | undefined };
+  readonly tls: ServerTLS;
   readonly onRequest: (exchange: Exchange) => Promise<void>;
   readonly onUpgrade: (request: IncomingMessage, socket: Duplex, head: Buffer) => void;
 }
@@ -52,11 +63,9 @@ export class HTTPServer {
     closingOnTimeout(this.#http1).on("upgrade", onUpgrade);
     this.#http1.setTimeout(0);
     this.#server = new TLSServer({
-      cert: tls.cert,
-      key: tls.key,
-      minVersion: "TLSv1.2",
+      ...contextOf(tls),
       ALPNProtocols: ["h2", "http/1.1"],
-      ...(tls.clientCA !== undefined && { ca: tls.clientCA, requestCert: true, rejectUnauthorized: false }),
+      ...(tls.clientCA !== undefined && { requestCert: true, rejectUnauthorized: false }),
     });
     this.#closeSockets = closerOf(this.#server);
     this.#server.on("connection", (socket: Socket) => socket.setNoDelay(true).setKeepAlive(true, keepAliveMs));
@@ -80,8 +89,8 @@ export class HTTPServer {
   }
 
   /** New connections use this from now on. */
-  replaceCertificate(tls: { cert: string; key: string; clientCA: string | undefined }): void {
-    this.#server.setSecureContext({ cert: tls.cert, key: tls.key, ...(tls.clientCA !== undefined && { ca: tls.clientCA }) });
+  replaceCertificate(tls: ServerTLS): void {
+    this.#server.setSecureContext(contextOf(tls));
   }
 
   /** Stops accepting, and has clients look for another connection; requests in work may finish. */
@@ -102,4 +111,21 @@ export class HTTPServer {
     });
     return this.#closed;
   }
+}
+
+function contextOf({ cert, key, clientCA, minVersion = "TLSv1.2", cipherSuites = [] }: ServerTLS): SecureContextOptions {
+  // As in Go, the suites of TLS 1.3 cannot be chosen.
+  const ciphers = cipherSuites
+    .filter((name) => name.includes("_WITH_"))
+    .map(openSSLName)
+    .join(":");
+  return { cert, key, minVersion, ...(clientCA !== undefined && { ca: clientCA }), ...(ciphers !== "" && { ciphers }) };
+}
+
+/** TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256 is ECDHE-RSA-AES128-GCM-SHA256. */
+function openSSLName(name: string): string {
+  return name
+    .replace(/^TLS_(RSA_)?|WITH_|CBC_|(?<=POLY1305)_SHA256/g, "")
+    .replace("AES_", "AES")
+    .replaceAll("_", "-");
 }

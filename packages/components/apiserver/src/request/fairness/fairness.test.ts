@@ -26,6 +26,14 @@ describe("a priority level", () => {
     };
   };
 
+  it("without seats admits one request at a time", async () => {
+    const { level: none } = level(0, false);
+    const release = await none.take("a", signal);
+    expect(() => none.take("a", signal)).toThrow();
+    release();
+    expect(none.take("a", signal)).toBeInstanceOf(Function);
+  });
+
   it("serves a quiet flow soon, however many requests another has", async () => {
     const { level: one } = level(1);
     const busy = await one.take("busy", signal);

@@ -2,6 +2,7 @@
 //
 // SP1. A level lends only what it may of its own seats, and only those that it does not use.
 // SP2. A seat that becomes free goes first to who has the least of what is its own; nobody borrows what its owner waits for.
+// SP3. A level that serves no request admits one, even if it has no seats.
 // Upstream moves the levels' limits every ten seconds by what they used; here a seat changes hands when it is asked for.
 // Source: KEP-1040; k8s.io/apiserver pkg/util/flowcontrol/apf_controller.go.
 export interface SeatLimits {
@@ -36,7 +37,7 @@ export class SeatPool {
   hasRoomFor(holder: SeatHolder): boolean {
     const { inUse, limits } = holder;
     const { seats, lendable = 0, borrowable = 0 } = limits;
-    if (seats === undefined || inUse < seats - lendable) return true;
+    if (seats === undefined || inUse === 0 || inUse < seats - lendable) return true;
     if (inUse >= seats + borrowable) return false;
     let all = 0;
     let taken = 1;

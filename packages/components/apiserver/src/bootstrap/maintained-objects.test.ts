@@ -1,0 +1,43 @@
+import { builtinResources } from "@lenj/api";
+import type { PostStartHook } from "../auth/ports.js";
+import { startTestAssembly, type TestAssembly } from "../testing/test-assembly.js";
+import { flowControlHook } from "./flow-control-objects.js";
+import { identityLeaseHook } from "./identity-lease.js";
+
+let test: TestAssembly;
+beforeEach(async () => {
+  test = await startTestAssembly({ declarations: builtinResources });
+});
+afterEach(() => test.close());
+
+async function run(hook: PostStartHook): Promise<void> {
+  await test.caughtUp();
+  await hook.run({ reader: test.reader, writer: test.writer, signal: new AbortController().signal });
+  await test.caughtUp();
+}
+
+it("keeps one Lease for each API server, until it has expired", async () => {
+  const hosts = (): unknown[] =>
+    test.reader
+      .list({ group: "coordination.k8s.io", resource: "leases" }, "kube-system")
+      .map(({ metadata }) => /^apiserver-[a-z2-7]{26}$/.test(metadata?.name ?? "") && metadata?.labels?.["kubernetes.io/hostname"]);
+  await run(identityLeaseHook("a", "first", test.clock));
+  await run(identityLeaseHook("a", "second", test.clock));
+  await run(identityLeaseHook("b", "first", test.clock));
+  expect(hosts().sort()).toEqual(["a", "b"]);
+  await run(identityLeaseHook("b", "first", { ...test.clock, wallMs: () => test.clock.wallMs() + 3_601_000 } as typeof test.clock));
+  expect(hosts()).toEqual(["b"]);
+});
+
+it.each([
+  ["true", 9_000],
+  ["false", 5],
+])("leaves a changed FlowSchema with autoupdate-spec=%s at precedence %d", async (autoupdate, matchingPrecedence) => {
+  const schemas = { group: "flowcontrol.apiserver.k8s.io", resource: "flowschemas" };
+  const read = (): { metadata?: object; spec?: object } => test.reader.get(schemas, undefined, "service-accounts") ?? {};
+  await run(flowControlHook);
+  const metadata = { ...read().metadata, annotations: { "apf.kubernetes.io/autoupdate-spec": autoupdate } };
+  await test.writer.update(schemas, undefined, { metadata, spec: { ...read().spec, matchingPrecedence: 5 } });
+  await run(flowControlHook);
+  expect(read().spec).toMatchObject({ matchingPrecedence });
+});
