@@ -93,7 +93,11 @@ export class Normalizer {
 function withoutGoValues(status: Fields): Fields {
   const { causes = [], ...details } = status["details"] as { causes?: Fields[] };
   const texts = causes.map(({ field, reason, message }) =>
-    `${field} ${reason} ${message}`.replace(/ value: \[?\{.*\}\]?(?=: |$)/s, " value: *").replace(/\n(@@| +[-+] ).*/s, ""),
+    `${field} ${reason} ${message}`
+      .replace(/ value: \[?\{.*\}\]?(?=: |$)/s, " value: *")
+      .replace(/\n(@@| +[-+] ).*/s, "")
+      .replace(/(nodePort \S+ Duplicate value: )\d+/, "$1*")
+      .replace(/^(patch \S+ Invalid value: )".*"(?=: )/s, "$1*"),
   );
   const message = String(status["message"]).replace(/( is invalid): .*/s, "$1");
   return { ...status, message, details: { ...details, causes: Object.fromEntries(texts.map((text) => [text, true])) } };

@@ -6,15 +6,32 @@ import * as allocations from "./allocations.js";
 import * as clusterControllers from "./cluster-controllers.js";
 import * as customResources from "./custom-resources.js";
 import { Dice, type Family } from "./dice.js";
+import * as placement from "./placement.js";
+import * as policies from "./policies.js";
 import * as requests from "./requests.js";
 import * as rules from "./rules.js";
+import * as schemas from "./schemas.js";
 import * as subresources from "./subresources.js";
+import * as upkeep from "./upkeep.js";
 import * as verbs from "./verbs.js";
 import * as workloads from "./workloads.js";
 
 const isFamily = (entry: [string, unknown]): entry is [string, Family] => isRecord(entry[1]) && "generate" in entry[1];
 
-const files = [allocations, clusterControllers, customResources, requests, rules, subresources, verbs, workloads];
+const files = [
+  allocations,
+  clusterControllers,
+  customResources,
+  placement,
+  policies,
+  requests,
+  rules,
+  schemas,
+  subresources,
+  upkeep,
+  verbs,
+  workloads,
+];
 /** Each family that these files export, by its name. */
 const families = new Map(files.flatMap((file) => Object.entries<unknown>(file).filter(isFamily)));
 
