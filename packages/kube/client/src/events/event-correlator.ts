@@ -25,8 +25,15 @@ export interface ObservedEvent {
 
 export type EventDecision =
   | { readonly verb: "drop" }
-  | { readonly verb: "create"; readonly key: string; readonly message: string }
-  | { readonly verb: "update"; readonly key: string; readonly message: string; readonly name: string; readonly count: number };
+  | { readonly verb: "create"; readonly key: string; readonly message: string; readonly isAggregate: boolean }
+  | {
+      readonly verb: "update";
+      readonly key: string;
+      readonly message: string;
+      readonly isAggregate: boolean;
+      readonly name: string;
+      readonly count: number;
+    };
 
 interface Aggregate {
   messages: Set<string>;
@@ -48,11 +55,15 @@ export class EventCorrelator {
 
   decide(event: ObservedEvent): EventDecision {
     const { message, isAggregate } = this.#aggregate(event);
-    if (!this.#takeToken(event)) return { verb: "drop" };
-    const key = isAggregate ? groupKey(event) : `${groupKey(event)}|${event.message}`;
+    const key = isAggregate ? groupKey(event) : [groupKey(event), event.object.fieldPath, event.message].join("|");
     const written = this.#written.get(key);
-    if (written === undefined) return { verb: "create", key, message };
-    return { verb: "update", key, message, name: written.name, count: written.count + 1 };
+    if (!this.#takeToken(event)) {
+      // It shows in the count of the next write.
+      if (written !== undefined) written.count += 1;
+      return { verb: "drop" };
+    }
+    if (written === undefined) return { verb: "create", key, message, isAggregate };
+    return { verb: "update", key, message, isAggregate, name: written.name, count: written.count + 1 };
   }
 
   /** The Event object that now stands for `key`. */
@@ -88,12 +99,12 @@ export class EventCorrelator {
   }
 }
 
-function spamKey({ source, object }: ObservedEvent): string {
-  return [source.component, source.host, object.kind, object.namespace, object.name, object.uid, object.apiVersion].join("|");
+function spamKey({ source, object, type }: ObservedEvent): string {
+  return [source.component, source.host, object.kind, object.namespace, object.name, object.uid, object.apiVersion, type].join("|");
 }
 
 function groupKey(event: ObservedEvent): string {
-  return [spamKey(event), event.object.fieldPath, event.type, event.reason].join("|");
+  return `${spamKey(event)}|${event.reason}`;
 }
 
 /** Sets and moves to the young end; drops the oldest beyond the limit. */

@@ -64,6 +64,7 @@ describe("EventSink", () => {
     const combined = events().filter((event) => event.message?.startsWith("(combined from similar events)"));
     expect(events()).toHaveLength(10);
     expect(combined).toMatchObject([{ count: 3, message: "(combined from similar events): attempt 11" }]);
+    expect(combined[0]?.reportingComponent ?? "").toBe("");
     await sink.close();
   });
 
@@ -72,6 +73,18 @@ describe("EventSink", () => {
     for (let turn = 0; turn < 40; turn += 1) recorder.event(pod, "Normal", `Reason${turn}`, "text");
     await settle(120);
     expect(client.calls).toHaveLength(25);
+    await sink.close();
+  });
+
+  it("limits warnings apart from normal events, and counts the events that it dropped", async () => {
+    const { clock, sink, recorder, events } = setUp();
+    for (let turn = 0; turn < 30; turn += 1) recorder.event(pod, "Normal", "Pulled", "text");
+    recorder.event(pod, "Warning", "Failed", "text");
+    await settle(120);
+    clock.advance(310_000);
+    recorder.event(pod, "Normal", "Pulled", "text");
+    await settle(10);
+    expect(events().map(({ count }) => count)).toEqual([31, 1]);
     await sink.close();
   });
 });

@@ -123,12 +123,16 @@ export class EventSink {
         this.#correlator.onGone(decision.key);
       }
     }
-    const object = this.#newEvent(event, decision.message, namespace);
+    const object = this.#newEvent(event, decision, namespace);
     await this.#options.client.create(resources.events, object, { signal });
     this.#correlator.onWritten(decision.key, { name: object.metadata.name, count: 1 });
   }
 
-  #newEvent(event: ObservedEvent, message: string, namespace: string): corev1.Event & { metadata: { name: string } } {
+  #newEvent(
+    event: ObservedEvent,
+    { message, isAggregate }: { message: string; isAggregate: boolean },
+    namespace: string,
+  ): corev1.Event & { metadata: { name: string } } {
     const at = formatTime(event.nowMs);
     // Nanoseconds as upstream; the sequence keeps names apart that fall into one millisecond.
     const stamp = BigInt(Math.floor(event.nowMs)) * 1_000_000n + BigInt(this.#sequence++ % 1_000_000);
@@ -144,8 +148,7 @@ export class EventSink {
       lastTimestamp: at,
       count: 1,
       type: event.type,
-      reportingComponent: event.source.component ?? "",
-      reportingInstance: event.source.host ?? "",
+      ...(!isAggregate && { reportingComponent: event.source.component ?? "", reportingInstance: event.source.host ?? "" }),
     };
   }
 }
