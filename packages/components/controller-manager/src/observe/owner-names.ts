@@ -3,6 +3,10 @@ import type { Selector } from "@lenj/apimachinery";
 import { type Informer, type KubeObject, objectName } from "@lenj/client";
 import { controllerOf } from "@lenj/client/object-state";
 
+/** A pod that loses its controller while it terminates starts no reconcile. */
+export const isNoLeavingOrphan = (_: unknown, after: KubeObject | undefined): boolean =>
+  after?.metadata?.deletionTimestamp === undefined || controllerOf(after) !== undefined;
+
 /** The object's controller, where it is one of these; for an orphan all that select it and may adopt it. */
 export function ownerNames<T extends KubeObject>(
   owners: Informer<T>,

@@ -7,7 +7,7 @@ import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
 import { observeClaims } from "../../observe/claims.js";
 import { addControllerIndex, addNodeIndex } from "../../observe/index-names.js";
-import { ownerNames } from "../../observe/owner-names.js";
+import { isNoLeavingOrphan, ownerNames } from "../../observe/owner-names.js";
 import { fitsOf, DAEMON_SET_KIND as KIND, nodeOf } from "./daemon-pods.js";
 import { FailedPods } from "./failed-pods.js";
 import { planDaemonSet } from "./plan.js";
@@ -53,7 +53,7 @@ export function createDaemonSetController(context: ControllerContext): Controlle
     writesStatusWhileTerminating: true,
     watches: [
       watch(sets, itself),
-      watch(pods, ownersOf),
+      watch(pods, ownersOf, { predicate: isNoLeavingOrphan }),
       // A new one that has its controller is ours, or a user's to play with until something else happens.
       watch(revisions, ownersOf, { predicate: (before, after) => before !== undefined || controllerOf(after ?? {}) === undefined }),
       watch(nodes, setsConcernedBy, {

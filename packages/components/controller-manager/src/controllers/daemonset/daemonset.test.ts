@@ -301,6 +301,17 @@ describe("a DaemonSet with one node", () => {
     expect(status()?.desiredNumberScheduled).toBe(1);
   });
 
+  it("does not notice that a terminating pod is orphaned", async () => {
+    const pod = { ...key, name: pods()[0]?.metadata?.name ?? "" };
+    const change = (metadata: object) => cluster.client.patch(resources.pods, pod, { type: "merge", body: { metadata } });
+    await change({ finalizers: ["example.com/hold"] });
+    await cluster.client.delete(resources.pods, pod);
+    await cluster.pass(1_000);
+    await change({ ownerReferences: null });
+    await cluster.pass(1_000);
+    expect(pods()).toHaveLength(1);
+  });
+
   it("keeps an adopted pod that is meant for no node", async () => {
     const { metadata, spec } = daemonSet().spec?.template ?? {};
     await cluster.client.seed(resources.pods, { metadata: { ...metadata, ...key }, spec } as corev1.Pod);

@@ -358,6 +358,20 @@ describe("deployment controller", () => {
     await cluster.close();
   });
 
+  it("reports its status while an old ReplicaSet cannot be scaled down", async () => {
+    const cluster = await start();
+    await cluster.client.create(resources.deployments, deployment());
+    await rollOut(cluster);
+    cluster.client.onCall = ({ verb, resource, subresource }) => {
+      if (verb === "update" && resource === "replicasets" && subresource === undefined)
+        throw new ApiError({ status: "Failure", code: 403, message: "denied" });
+    };
+    await cluster.client.patch(resources.deployments, key, setImage("web:2"));
+    await rollOut(cluster);
+    expect(get(cluster).status?.availableReplicas).toBe(4);
+    await cluster.close();
+  });
+
   it("gives the current template a revision before it rolls back", async () => {
     const cluster = await start();
     await cluster.client.create(resources.deployments, deployment());

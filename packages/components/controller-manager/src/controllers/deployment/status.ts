@@ -4,7 +4,7 @@
 import { formatTime } from "@lenj/apimachinery";
 import type { appsv1 } from "@lenj/proto/k8s";
 import { parseTime } from "../../core/time.js";
-import { desiredReplicas, maxUnavailable, type ReplicaSetDraft, sumReplicas, sumStatus } from "./replica-sets.js";
+import { desiredReplicas, maxUnavailable, type ReplicaSetDraft, sumStatus } from "./replica-sets.js";
 
 /** A deadline of this many seconds means: none. */
 const NO_DEADLINE_SECONDS = 2_147_483_647;
@@ -55,7 +55,7 @@ export interface StatusInput {
   readonly nowMs: number;
 }
 
-/** Counters and the Available condition. */
+/** Counters and the Available condition, of the ReplicaSets as they were observed. */
 export function calculateStatus({ deployment, conditions, current, old, nowMs }: StatusInput): appsv1.DeploymentStatus {
   const all = [...old, ...(current === undefined ? [] : [current])];
   const availableReplicas = sumStatus(all, "availableReplicas");
@@ -67,7 +67,7 @@ export function calculateStatus({ deployment, conditions, current, old, nowMs }:
     updatedReplicas: current === undefined ? 0 : sumStatus([current], "replicas"),
     readyReplicas: sumStatus(all, "readyReplicas"),
     availableReplicas,
-    unavailableReplicas: Math.max(0, sumReplicas(all) - availableReplicas),
+    unavailableReplicas: Math.max(0, all.reduce((sum, { object }) => sum + (object.spec?.replicas ?? 0), 0) - availableReplicas),
     terminatingReplicas: terminating,
     collisionCount: deployment.status?.collisionCount,
     conditions: withCondition(

@@ -9,7 +9,7 @@ import type { Action, ActionFailure, Plan } from "@lenj/controller-runtime";
 import type { appsv1 } from "@lenj/proto/k8s";
 import { type Claims, claimActions } from "../../core/owner.js";
 import { type DeploymentAction, type ObservedDeployment, planDeployment } from "./plan.js";
-import { DEPLOYMENT_KIND, findNewReplicaSet, REVISION } from "./replica-sets.js";
+import { DEPLOYMENT_KIND, findNewReplicaSet, isRolling, REVISION } from "./replica-sets.js";
 import { planRollback } from "./rollback.js";
 import { deadlineSeconds, withCondition } from "./status.js";
 
@@ -35,9 +35,12 @@ export function planRollout(observed: ObservedRollout): Plan {
   const rollback = planRollback(deployment, claims.owned);
   if (rollback !== undefined) return rollback;
   const plan = planDeployment({ deployment, replicaSets: claims.owned, podsOf, nowMs });
+  // A rolling update whose old ReplicaSet cannot be scaled down still reports its status.
+  const isOfOld = ({ action }: ActionFailure): boolean =>
+    action.verb === "update" && isRolling(deployment) && findNewReplicaSet(deployment, [action.object as appsv1.ReplicaSet]) === undefined;
   return {
     actions: plan.actions.map(writeFor),
-    status: (failure) => (failure === undefined ? plan.status : statusAfter(failure, observed)),
+    status: (failure) => (failure === undefined || isOfOld(failure) ? plan.status : statusAfter(failure, observed)),
     ...(plan.revision !== undefined && { annotations: { [REVISION]: plan.revision } }),
     requeueAfterMs: plan.requeueAfterMs,
   };

@@ -8,7 +8,7 @@ import type { batchv1, corev1 } from "@lenj/proto/k8s";
 import { type Controller, type ControllerContext, joinControllers } from "../../controller-context.js";
 import { observeClaims } from "../../observe/claims.js";
 import { addControllerIndex } from "../../observe/index-names.js";
-import { ownerNames } from "../../observe/owner-names.js";
+import { isNoLeavingOrphan, ownerNames } from "../../observe/owner-names.js";
 import { JobBackoffs } from "./backoff.js";
 import { isTracked, JOB_KIND as KIND } from "./job-pods.js";
 import { countJobs } from "./metrics.js";
@@ -41,7 +41,10 @@ export function createJobController(context: ControllerContext): Controller {
     retryDelay: RETRY_DELAY,
     // A namespace deletes its pods before its Jobs, and a pod goes only once the status has recorded its end.
     writesStatusWhileTerminating: true,
-    watches: [watch(jobs, itself), watch(pods, ownerNames(jobs, KIND.kind, selectorOf), { batchMs: POD_BATCH_MS })],
+    watches: [
+      watch(jobs, itself),
+      watch(pods, ownerNames(jobs, KIND.kind, selectorOf), { batchMs: POD_BATCH_MS, predicate: isNoLeavingOrphan }),
+    ],
     observe: async (name, signal) => {
       const object = jobs.lister.getByKey(name);
       if (object === undefined) return undefined;

@@ -352,3 +352,47 @@ it.each([
   expect([status?.conditions?.[0]?.type, status?.startTime !== undefined]).toEqual(["Suspended", isKept]);
   await cluster.close();
 });
+
+describe("a Job that fails while it has other pods", () => {
+  let cluster: TestCluster;
+  const status = async () => (await cluster.client.get<batchv1.Job>(resources.jobs, key)).status;
+  const start = async (spec: Partial<batchv1.JobSpec>): Promise<string[]> => {
+    cluster = await startTestCluster({ controllers: [createJobController] });
+    const template = { ...job().spec?.template, metadata: { finalizers: ["example.com/hold"] } };
+    await cluster.client.create(resources.jobs, job({ completions: 2, parallelism: 2, completionMode: "Indexed", template, ...spec }));
+    await cluster.pass(2_000);
+    return cluster.client.objects<corev1.Pod>(resources.pods).map(({ metadata }) => metadata?.name ?? "");
+  };
+  const fail = async (name = ""): Promise<void> => {
+    const body = { status: { phase: "Failed", conditions: [{ type: "Broken", status: "True" }] } };
+    await cluster.client.patch(resources.pods, { ...key, name }, { type: "merge", body }, { subresource: "status" });
+    await cluster.pass(2_000);
+  };
+  afterEach(() => cluster.close());
+
+  it("counts the failed pod, but has no condition while the others cannot be deleted", async () => {
+    const [name] = await start({ backoffLimit: 0 });
+    cluster.client.onCall = ({ verb }) => {
+      if (verb === "delete") throw new ApiError({ status: "Failure", code: 403, message: "denied" });
+    };
+    await fail(name);
+    await cluster.pass(10_000);
+    const { active, failed, conditions } = (await status()) ?? {};
+    expect([active, failed, conditions]).toEqual([1, 1, undefined]);
+  });
+
+  it("fails no index with the pods that it deletes", async () => {
+    await fail((await start({ backoffLimitPerIndex: 0, maxFailedIndexes: 0 }))[0]);
+    expect(await status()).toMatchObject({ failed: 2, failedIndexes: "0" });
+  });
+
+  it("stores the end of its last pod, although it cannot finish without a startTime", async () => {
+    const names = await start({
+      podFailurePolicy: { rules: [{ action: "FailJob", onPodConditions: [{ type: "Broken", status: "True" }] }] },
+    });
+    await cluster.client.patch(resources.jobs, key, { type: "merge", body: { spec: { suspend: true } } });
+    await cluster.pass(2_000);
+    for (const name of names) await fail(name);
+    expect((await status())?.terminating).toBe(0);
+  });
+});

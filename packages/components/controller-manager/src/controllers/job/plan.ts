@@ -120,8 +120,9 @@ function nextStatus(decision: Decision): NextStatus {
   const { isSuccess, reason, message } = outcome;
   const said = { status: "True", reason, message } as const;
   const interim = withCondition(conditions, { type: isSuccess ? "SuccessCriteriaMet" : "FailureTarget", ...said }, nowMs);
-  // The interim condition is always stored first, on its own.
-  if (!isSettled || terminating > 0 || interim !== conditions) return { status: { ...status, conditions: [...interim] }, events, end: [] };
+  // The interim condition and the end of the last pod are stored first: the API server may refuse the final condition.
+  const isBusy = terminating + (job.status?.terminating ?? 0) + (job.status?.active ?? 0) > 0;
+  if (!isSettled || isBusy || interim !== conditions) return { status: { ...status, conditions: [...interim] }, events, end: [] };
   const final = withCondition(interim, { type: isSuccess ? "Complete" : "Failed", ...said }, nowMs);
   const tooMany = !isIndexed(job) && (counted.succeeded ?? 0) > (job.spec?.completions ?? Number.POSITIVE_INFINITY);
   return {
@@ -157,15 +158,14 @@ function suspensionOf({ job, outcome, clearsStartTime, nowMs }: Decision): {
   };
 }
 
-/** What is true whatever was refused: ends that are on record now. The next try settles the rest. */
-function statusAfterFailure(decision: Decision, written: readonly KubeObject[]): batchv1.JobStatus | undefined {
-  const { job, tally, outcome, accounts } = decision;
-  if (outcome !== undefined) return undefined;
+/** What is true whatever was refused: ends that are on record now. An outcome waits until the active pods are deleted. */
+function statusAfterFailure(decision: Decision, written: readonly KubeObject[]): batchv1.JobStatus {
+  const { job, tally } = decision;
   const known = new Set(tally.pods.map(({ metadata }) => metadata?.uid));
   const { conditions, startTime } = suspensionOf(decision);
   return {
     ...job.status,
-    ...accounts.before.status,
+    ...accountsOf(job, tally, undefined).before.status,
     active: tally.active.length + written.filter(({ metadata }) => !known.has(metadata?.uid)).length,
     ready: tally.active.filter(isPodReady).length,
     terminating: tally.terminating.length,

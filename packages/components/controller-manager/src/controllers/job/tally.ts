@@ -40,11 +40,12 @@ export function tallyOf(job: batchv1.Job, pods: readonly corev1.Pod[]): Tally {
   const succeededIndexes = IndexSet.parse(status?.completedIndexes, completions).union(
     isIndexed(job) ? indexesOf(succeededPods) : IndexSet.empty,
   );
+  const isNew = (pod: corev1.Pod, known: ReadonlySet<string>): boolean => !known.has(pod.metadata?.uid ?? "");
+  // A pod on record has been judged. If the Job's failure deleted it, it fails no index.
   const failedIndexes = IndexSet.parse(status?.failedIndexes, completions).union(
-    indexesOf(failedPods.filter((pod) => isLastOfIndex(job, pod))),
+    indexesOf(failedPods.filter((pod) => isNew(pod, uncounted.failed) && isLastOfIndex(job, pod))),
   );
   const active = pods.filter(isPodActive);
-  const isNew = (pod: corev1.Pod, known: ReadonlySet<string>): boolean => !known.has(pod.metadata?.uid ?? "");
   const settled = succeededIndexes.union(failedIndexes).union(indexesOf(active));
   return {
     pods,

@@ -8,7 +8,7 @@ import type { Controller, ControllerContext } from "../../controller-context.js"
 import { isPodActive } from "../../core/pod-state.js";
 import { observeClaims } from "../../observe/claims.js";
 import { addControllerIndex } from "../../observe/index-names.js";
-import { ownerNames } from "../../observe/owner-names.js";
+import { isNoLeavingOrphan, ownerNames } from "../../observe/owner-names.js";
 import { type ObservedReplicas, planPods } from "./pods-plan.js";
 
 /** Pods that come up together are one change of the status. */
@@ -62,7 +62,15 @@ export function createReplicasController<T extends KubeObject>(context: Controll
   return defineController(context, {
     ...definition,
     writesStatusWhileTerminating: true,
-    watches: [watch(owners, itself), watch(pods, ownerNames(owners, kind, selectorOf), { batchMs: POD_BATCH_MS })],
+    watches: [
+      watch(owners, itself),
+      watch(pods, ownerNames(owners, kind, selectorOf), { batchMs: POD_BATCH_MS, predicate: isNoLeavingOrphan }),
+      // A client that deletes a pod and then waits for the status must not find the old one.
+      watch(pods, ownerNames(owners, kind, selectorOf), {
+        predicate: (before, after) =>
+          before !== undefined && isPodActive(before) && (after === undefined || after.metadata?.deletionTimestamp !== undefined),
+      }),
+    ],
     observe: async (name, signal) => {
       const object = owners.lister.getByKey(name);
       if (object === undefined) return undefined;

@@ -118,6 +118,14 @@ describe.each(kinds)("$kind controller", ({ kind, create, resource, selector }) 
     await cluster.close();
   });
 
+  it("replaces a deleted pod without a delay", async () => {
+    const cluster = await start(1);
+    await cluster.client.delete(resources.pods, { ...key, name: pods(cluster)[0]?.metadata?.name ?? "" });
+    await cluster.pass();
+    expect(pods(cluster)).toHaveLength(1);
+    await cluster.close();
+  });
+
   it("does not replace the pods that its own deletion has orphaned, while its cache lags", async () => {
     const cluster = await startTestCluster({
       controllers: [create],
