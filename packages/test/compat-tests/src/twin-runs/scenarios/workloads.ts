@@ -30,7 +30,11 @@ export function podMoves(dice: Dice): Move[] {
 
 export const cascade = (dice: Dice, path: string): Request =>
   remove(path, { propagationPolicy: dice.pick("Orphan", "Foreground", "Background") });
-const setSpec = (kind: Kind, spec: Fields): Request => patch(pathOf(kind), { spec });
+export const setSpec = (kind: Kind, spec: Fields): Request => patch(pathOf(kind), { spec });
+
+export function onNode(weight: number, operationsOf: (dice: Dice) => Operation[]): Family {
+  return { mode: "controllers", weight, generate: (dice) => ({ setup: [readyNode("a")], operations: operationsOf(dice) }) };
+}
 
 /** Creates a workload, makes its pods ready, changes it, and sometimes deletes it and creates it again. */
 function workload(kindOf: (dice: Dice) => Kind, specOf: (dice: Dice) => Fields, movesOf: (dice: Dice, kind: Kind) => Move[]): Family {
