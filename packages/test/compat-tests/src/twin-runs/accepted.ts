@@ -10,7 +10,6 @@ export interface Accepted {
 export const accepted: readonly Accepted[] = [
   // Lenj has its own descriptions of fields, in OpenAPI and in the columns of a Table.
   { kind: /^Table\.columnDefinitions\.description: differs/, row: "Discovery, OpenAPI and responses have" },
-  { kind: /^event PersistentVolumeClaim:ExternalExpanding: only upstream/, row: "some other controllers" },
 ];
 
 export const isAccepted = (difference: Difference): boolean => accepted.some(({ kind }) => kind.test(difference.kind));
