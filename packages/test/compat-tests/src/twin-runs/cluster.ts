@@ -10,6 +10,7 @@ import { isOfDistribution } from "./normalize.js";
 import { get, type Mode, patch, post } from "./scenario.js";
 import { customKind, sharedDefinitions } from "./scenarios/custom-resources.js";
 import { collectionOf, type Kind, kinds, objectOf } from "./scenarios/objects.js";
+import { placementKinds } from "./scenarios/placement.js";
 import { certificateRequest } from "./scenarios/subresources.js";
 import { startWebhook, type Webhook, webhookConfigurations } from "./webhook.js";
 import { namespaceIn, type WatchEvent, Witness } from "./witness.js";
@@ -79,6 +80,7 @@ export class Cluster {
   }
 
   async #installCanary(): Promise<void> {
+    this.watched.push(...placementKinds);
     const body = objectOf(kinds.replicaSet, "twin-canary", { spec: { replicas: 0, template: { spec: { nodeSelector: null } } } });
     await this.connection.expect(post(collectionOf(kinds.replicaSet).replace("$ns", "default"), body));
     await this.canaryRound();
@@ -127,7 +129,7 @@ export class Cluster {
   #onEvent(kind: Kind, event: WatchEvent): void {
     const { namespace = "", name = "" } = event.object.metadata ?? {};
     const involved = (event.object["involvedObject"] as APIObject["metadata"])?.name;
-    const witness = this.witnesses.get(namespaceIn(`${namespace} ${name} ${involved}`));
+    const witness = this.witnesses.get(namespaceIn(`${namespace} ${name} ${involved} ${event.object.spec?.["nodeName"]}`));
     if (witness === undefined || isOfDistribution(name)) return;
     getOrInsert(witness.histories, `${collectionOf(kind).replace("$ns", namespace)}/${name}`, () => []).push(event);
     witness.eventCount++;

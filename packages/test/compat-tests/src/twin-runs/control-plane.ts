@@ -102,7 +102,7 @@ async function startProcesses(processes: Processes, commands: Commands, mode: Mo
     ...[`--root-ca-file=${processes.directory}/ca.crt`, `--service-account-private-key-file=${processes.directory}/accounts.key`],
     ...[`--cluster-signing-cert-file=${write("signer.crt", signer.cert)}`, `--cluster-signing-key-file=${write("signer.key", signer.key)}`],
     // No kubelet sends heartbeats.
-    ...["--node-monitor-grace-period=24h", "--node-startup-grace-period=24h"],
+    ...["--node-monitor-grace-period=24h", "--node-startup-grace-period=24h", "--node-monitor-period=500ms"],
   ]);
   return { kubeconfig };
 }

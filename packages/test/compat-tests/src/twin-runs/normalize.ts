@@ -59,6 +59,7 @@ export class Normalizer {
       .replace(/ in scheme "[^"]*"/, "")
       .replace(/(into Go value of type ).*?( \(\S+\))?$/, "$1*$2")
       .replace(/selfType\d+/g, "selfType")
+      .replace(/csi-[0-9a-f]{64}/, "csi-*")
       .replace(/X509SHA256=\w+/, "X509SHA256=*")
       .replace(/0\/\d+ nodes are available.*/s, ownReasons);
   }
@@ -137,6 +138,10 @@ function claimsOf(token: string): unknown {
 /** The scheduler also counts the nodes of other scenarios. This keeps the reasons that only a scenario's own nodes can give. */
 function ownReasons(message: string): string {
   const reasons =
-    message.replace(/ preemption:.*/s, "").match(/Insufficient \w+|anti-affinity|[uU]nbound immediate|persistent ?volume\w*/g) ?? [];
+    message
+      .replace(/ preemption:.*/s, "")
+      .match(
+        /Insufficient \w+|anti-affinity|[uU]nbound immediate|persistent ?volume\w*|[^,.\d]*(claim|pool|volume count|not found)[^,.]*/g,
+      ) ?? [];
   return `0/N nodes are available: ${[...new Set(reasons)].join(", ")}`;
 }

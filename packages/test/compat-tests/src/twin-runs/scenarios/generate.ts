@@ -14,6 +14,8 @@ import * as schemas from "./schemas.js";
 import * as subresources from "./subresources.js";
 import * as upkeep from "./upkeep.js";
 import * as verbs from "./verbs.js";
+import * as workloadHistories from "./workload-histories.js";
+import * as workloadPolicies from "./workload-policies.js";
 import * as workloads from "./workloads.js";
 
 const isFamily = (entry: [string, unknown]): entry is [string, Family] => isRecord(entry[1]) && "generate" in entry[1];
@@ -30,6 +32,8 @@ const files = [
   subresources,
   upkeep,
   verbs,
+  workloadHistories,
+  workloadPolicies,
   workloads,
 ];
 /** Each family that these files export, by its name. */
