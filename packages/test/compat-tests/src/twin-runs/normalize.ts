@@ -22,7 +22,7 @@ const opaqueKeys = new Set([
   "nbf",
 ]);
 /** Lists whose order depends on timing or on generated names. */
-const unorderedKeys = new Set(["endpoints", "addresses", "notReadyAddresses", "subsets", "active", "warnings"]);
+const unorderedKeys = new Set(["endpoints", "addresses", "notReadyAddresses", "subsets", "taints", "reservedFor", "active", "warnings"]);
 
 /** OpenShift's build of Kubernetes adds a ConfigMap to each namespace, and projects it into each pod. */
 export const isOfDistribution = (text: string): boolean => text.includes("openshift-service-ca.crt");

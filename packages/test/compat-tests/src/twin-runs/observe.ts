@@ -58,7 +58,11 @@ export const objectEntry = (object: APIObject): Entry => [`object ${labelOf(obje
 /** The state at quiescence. Which controller owns which field depends on the order of their writes, so that is left out. */
 export function stateEntries(witness: Witness): Entry[] {
   // RegisteredNode comes with the node controller's next period, at no fixed step.
-  const objects = [...witness.objects().values()].filter((object) => object["reason"] !== "RegisteredNode");
+  const all = [...witness.objects().values()].filter((object) => object["reason"] !== "RegisteredNode");
+  // Whether the scheduler tries a pod again depends on the nodes of other scenarios, so only its first refusal counts.
+  const refusedIn = (object: APIObject): unknown =>
+    /^0\/\d+ nodes/.test(String(object["message"])) && (object["involvedObject"] as Fields)["uid"];
+  const objects = all.filter((object) => !refusedIn(object) || all.find((other) => refusedIn(other) === refusedIn(object)) === object);
   return objects.map((object) => {
     if (object.kind !== "Event") return objectEntry(merge(object, { metadata: { managedFields: null } }));
     const { involvedObject, reason, type, message, source, reportingComponent, action } = object;
