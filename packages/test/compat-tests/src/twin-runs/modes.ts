@@ -1,4 +1,5 @@
 import { startControlPlane } from "./control-plane.js";
+import { startLab } from "./nodes/lab.js";
 import type { Mode } from "./scenario.js";
 import type { ModeDefinition } from "./stage.js";
 
@@ -11,4 +12,5 @@ export const modes: Readonly<Record<Mode, ModeDefinition>> = {
     recordedMax: 3,
     start: (implementation) => startControlPlane(implementation, "controllers"),
   },
+  nodes: { lanes: 30, playsMax: 600, weight: 0.1, recordedMax: 2, start: startLab },
 };

@@ -23,10 +23,15 @@ export interface KubeletAction {
   readonly pod?: number;
 }
 
-export type Operation = Request | KubeletAction | { readonly waitMs: number };
+/** On real nodes: waits until `summaryOf` in nodes/pod-view.ts matches this pattern. */
+export interface Until {
+  readonly until: string;
+}
 
-/** `api` runs without controllers and is compared request by request. `controllers` is compared whenever the cluster is quiescent. */
-export type Mode = "api" | "controllers";
+export type Operation = Request | KubeletAction | Until | { readonly waitMs: number };
+
+/** `api` runs without controllers and is compared request by request. The others are compared whenever the cluster is quiescent. */
+export type Mode = "api" | "controllers" | "nodes";
 
 export interface Scenario {
   /** FAMILY/SEED, from which the scenario can be generated again. */
