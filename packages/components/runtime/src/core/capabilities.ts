@@ -73,7 +73,7 @@ export interface CapabilityRequest {
 
 /**
  * The sets of a container's processes. `available` is what this runtime has itself: nothing beyond can be given.
- * Names with or without CAP_, in any case; ALL means all. Unknown names are passed over, as by runc.
+ * Names are in any case; ALL means all. Unknown names are passed over, as by containerd, and so are those that begin with CAP_.
  */
 export function planCapabilities(request: CapabilityRequest, available: bigint): CapabilitySets {
   if (request.privileged) return sets(available, 0n);
@@ -97,8 +97,7 @@ function isAll(name: string): boolean {
 function maskOf(names: readonly string[]): bigint {
   let mask = 0n;
   for (const name of names) {
-    const bare = name.toUpperCase().replace(/^CAP_/, "");
-    const number = (capabilityNames as readonly string[]).indexOf(bare);
+    const number = (capabilityNames as readonly string[]).indexOf(name.toUpperCase());
     if (number >= 0) mask |= 1n << BigInt(number);
   }
   return mask;

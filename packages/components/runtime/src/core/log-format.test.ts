@@ -8,7 +8,7 @@ describe("LogFormatter", () => {
     [["a\nb\n"], "T stdout F a\nT stdout F b\n"],
     [["a", "b\n"], "T stdout F ab\n"],
     [["\n\n"], "T stdout F \nT stdout F \n"],
-    [["a\r\n"], "T stdout F a\r\n"],
+    [["a\rb\r", "\n"], "T stdout F a\rb\n"],
     [["no newline"], "T stdout P no newline\n"],
     [[""], ""],
   ])("writes %j", (chunks, expected) => {

@@ -3,6 +3,7 @@
 // F1. A line of more than lineBytesMax bytes is split: all parts but the last are tagged P.
 // F2. Text without newline is held until its newline, or until flush() at the stream's end, which writes it tagged P: no newline
 //     ever came, and readers must not show one.
+// F3. A carriage return before a newline, as a terminal writes it, is dropped.
 // Source: kubernetes cri-api log format; containerd's sizes and trimmed nanoseconds.
 
 export type LogStream = "stdout" | "stderr";
@@ -11,6 +12,7 @@ export type LogStream = "stdout" | "stderr";
 export const lineBytesMax = 16 * 1024;
 
 const newline = 0x0a;
+const carriageReturn = 0x0d;
 
 /** Turns one stream's chunks into log lines. */
 export class LogFormatter {
@@ -67,14 +69,15 @@ export class LogFormatter {
 
   #take(timestamp: string, tag: "P" | "F"): Uint8Array {
     const head = new TextEncoder().encode(`${timestamp} ${this.stream} ${tag} `);
-    const line = new Uint8Array(head.length + this.#heldBytes + 1);
+    const dropped = tag === "F" && this.#held.at(-1)?.at(-1) === carriageReturn ? 1 : 0;
+    const line = new Uint8Array(head.length + this.#heldBytes + 1 - dropped);
     line.set(head);
     let offset = head.length;
     for (const part of this.#held) {
       line.set(part, offset);
       offset += part.length;
     }
-    line[offset] = newline;
+    line[offset - dropped] = newline;
     this.#held = [];
     this.#heldBytes = 0;
     return line;

@@ -39,7 +39,7 @@ export interface CgroupView {
 export interface MountInputs {
   readonly requested: readonly RequestedMount[];
   /** Files of the sandbox shown unless the pod mounts its own: container path and node path. */
-  readonly sandboxFiles: readonly { readonly containerPath: string; readonly source: string }[];
+  readonly sandboxFiles: readonly { readonly containerPath: string; readonly source: string; readonly readonly?: boolean }[];
   /** Directories that links of the image lead to on the way to a mount, and that it may lack. */
   readonly linkedDirectories?: readonly string[];
   /** What the image calls its volumes, where the root is read-only. */
@@ -88,7 +88,7 @@ export function planMounts(inputs: MountInputs): MountStep[] {
   ];
   for (const file of inputs.sandboxFiles) {
     if (!overridden.has(file.containerPath))
-      steps.push(bindStep({ ...file, isDirectory: false, readonly: false, recursiveReadonly: false, propagation: "private" }));
+      steps.push(bindStep({ readonly: false, ...file, isDirectory: false, recursiveReadonly: false, propagation: "private" }));
   }
   // Parents before what lies in them, else in the order given.
   const ordered = [...inputs.requested].sort((a, b) => depthOf(a.containerPath) - depthOf(b.containerPath));

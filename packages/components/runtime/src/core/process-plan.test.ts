@@ -141,7 +141,7 @@ describe("capabilities", () => {
   it.each([
     ["by default", {}, 0xa80425fbn],
     ["added", { add: ["NET_ADMIN"] }, 0xa80425fbn | (1n << 12n)],
-    ["with prefix and in any case", { add: ["cap_net_admin"] }, 0xa80425fbn | (1n << 12n)],
+    ["in any case, but not with a prefix", { add: ["net_admin", "CAP_SYS_TIME"], drop: ["CAP_CHOWN"] }, 0xa80425fbn | (1n << 12n)],
     ["dropped", { drop: ["ALL"] }, 0n],
     ["dropped but one", { drop: ["ALL"], add: ["NET_BIND_SERVICE"] }, 1n << 10n],
     ["all", { add: ["ALL"] }, all],

@@ -9,13 +9,13 @@ export interface CommandStatus {
   readonly code?: number;
 }
 
-export function exitStatus(exitCode: number): CommandStatus {
+export function exitStatus(exitCode: number, command: readonly string[] = []): CommandStatus {
   if (exitCode === 0) return { metadata: {}, status: "Success" };
   return {
     metadata: {},
     status: "Failure",
     reason: "NonZeroExitCode",
-    message: `command terminated with non-zero exit code: error executing command, exit code ${exitCode}`,
+    message: `command terminated with non-zero exit code: error executing command [${command.join(" ")}], exit code ${exitCode}`,
     details: { causes: [{ reason: "ExitCode", message: String(exitCode) }] },
   };
 }

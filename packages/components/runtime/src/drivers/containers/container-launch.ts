@@ -100,7 +100,7 @@ export function describeLaunch(
   const targets = [...requested, ...sandboxFiles, ...writablePaths.map((containerPath) => ({ containerPath, isDirectory: true }))];
   const mounts = planMounts({
     requested,
-    sandboxFiles,
+    sandboxFiles: sandboxFiles.map((file) => ({ ...file, readonly: context?.readonlyRootfs === true })),
     writablePaths,
     linkedDirectories: targets.flatMap((target) => linkedDirectory(image, target) ?? []),
     sharedMemory: ownsIPC ? sharedMemory(layout, sandbox.id) : "/dev/shm",

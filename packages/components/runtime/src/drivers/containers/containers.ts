@@ -9,7 +9,7 @@
 import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { KeyedLock } from "@lenj/base";
+import { attempt, KeyedLock } from "@lenj/base";
 import { removeFile, removeTree } from "@lenj/component-base";
 import { type ContainerConfig, type LinuxContainerResources, NamespaceMode, Signal } from "@lenj/proto/cri";
 import { withNamedDevices } from "../../core/cdi.js";
@@ -41,6 +41,7 @@ import { provideAppArmorProfile } from "./apparmor.js";
 import { describeLaunch, describeProcess, observeDevices } from "./container-launch.js";
 import { ContainerOutput } from "./container-output.js";
 import { killLeftovers } from "./leftover-processes.js";
+import { LogFile } from "./log-file.js";
 import { describeStartError } from "./start-errors.js";
 
 interface Running {
@@ -190,6 +191,8 @@ export class Containers {
     } catch (error) {
       const message = describeStartError(error, spec, image.layers);
       this.#save(containerStartFailed(record, nowNanoseconds(environment), message));
+      // Its log is empty, not missing.
+      if (record.logPath !== "") attempt(() => new LogFile(record.logPath).close());
       await this.#cleanUp(record);
       this.#emit("stopped", record.id, record.sandboxID);
       throw new RuntimeError("UNKNOWN", message, { cause: error });

@@ -109,6 +109,12 @@ export class Sandboxes {
     validateConfig(config);
     checkUserNamespace(config, this.environment.privileges.shiftsOwners);
     const id = randomBytes(32).toString("hex");
+    const { runAsUser, runAsGroup } = config.linux?.securityContext ?? {};
+    if (runAsUser === undefined && runAsGroup !== undefined)
+      throw new RuntimeError(
+        "UNKNOWN",
+        `failed to generate sandbox container spec options: failed to generate user string: user group "${runAsGroup.value}" is specified without user`,
+      );
     const name = sandboxName(config);
     const holder = this.#names.get(name);
     if (holder !== undefined)

@@ -40,7 +40,7 @@ export async function serveExec(runtime: Runtime, request: ExecRequest, client: 
     await program.started;
     const waitStatus = await program.exited;
     await Promise.all(outputs);
-    status = exitStatus(exitCodeOf(waitStatus));
+    status = exitStatus(exitCodeOf(waitStatus), request.cmd);
   } catch (error) {
     status = failureStatus(describeFailure(request, error));
   }
