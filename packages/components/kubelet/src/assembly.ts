@@ -2,7 +2,7 @@
 //
 // Owns:  the pods' workers, probes and statuses, the node's own reports; close() ends them and leaves all containers running.
 // Not:   the ports, which their maker closes.
-import { type Clock, delay, emulatedVersion, type Logger, Notifier, pause, type Random, TaskGroup } from "@lenj/base";
+import { type Clock, compareStrings, delay, emulatedVersion, type Logger, Notifier, pause, type Random, TaskGroup } from "@lenj/base";
 import { type ApiClient, EventSink } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { ClusterView } from "./cluster-view.js";
@@ -276,7 +276,7 @@ export class Kubelet {
 
   /** The pods this node is to run, with the newest status known here. */
   pods(): corev1.Pod[] {
-    const pods = [...this.workers.all().map(({ pod }) => pod), ...(this.systemPods?.pods ?? [])];
+    const pods = [...this.workers.all().map(({ pod }) => pod), ...this.workers.rejected.values(), ...(this.systemPods?.pods ?? [])];
     return pods.map((pod) => ({ ...pod, status: this.#reporter.get(podUID(pod)) ?? pod.status ?? {} }));
   }
 
@@ -309,6 +309,9 @@ export class Kubelet {
     const answered = new Notifier();
     this.#tasks.run("pods of the api-server", async () => {
       await view.whenSynced(signal);
+      // If not all pods fit, the oldest stay.
+      const createdAt = (pod: corev1.Pod): string => pod.metadata?.creationTimestamp ?? "";
+      for (const pod of [...view.pods.list()].sort((a, b) => compareStrings(createdAt(a), createdAt(b)))) this.#onPod(pod);
       this.#detach.push(
         view.pods.addHandler({
           onAdd: (pod) => this.#onPod(pod),

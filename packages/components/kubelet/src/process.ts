@@ -130,7 +130,7 @@ export async function startServer(
       ),
       nodeUsage: () => usage.read(),
       podUsage: async () => [...(await readPodUsage({ cri, groups: host.cgroups, ...known })), ...(kubelet.systemPods?.usage ?? [])],
-      claimUsage: host.claimUsage,
+      volumeUsage: host.volumeUsage,
       probeMetrics: () => kubelet.probes.counts.metrics(),
       configuration: () => configDocument(options),
     },

@@ -109,7 +109,7 @@ describe("FakeNode", () => {
     await pass(5_000);
     expect(await status()).toMatchObject({
       restartCount: 1,
-      state: { waiting: { reason: "CrashLoopBackOff" } },
+      state: { terminated: { exitCode: 137, reason: "OOMKilled" } },
       lastState: { terminated: { exitCode: 137, reason: "OOMKilled" } },
     });
     await pass(10_000);

@@ -116,7 +116,7 @@ const cases: readonly Case[] = [
     events: ["BackOff"],
     status: {
       phase: "Running",
-      containerStatuses: [{ state: { waiting: { reason: "CrashLoopBackOff" } }, lastState: { terminated: { exitCode: 2 } } }],
+      containerStatuses: [{ state: { terminated: { exitCode: 2 } }, lastState: { terminated: { exitCode: 2 } } }],
     },
   },
   {

@@ -77,8 +77,12 @@ function containerCause(kind: string, container: corev1.Container, status: corev
         ],
       }),
     };
+  // During a short back-off, the status shows the exit and not CrashLoopBackOff.
+  const isLooping = restartCount > 0 && (container.restartPolicy ?? (kind === "init container" || pod.spec?.restartPolicy)) === "Always";
   if (state?.terminated !== undefined)
-    return state.terminated.exitCode === 0 ? undefined : { code: "exited", text: `${about} has terminated${exit}`, ...details };
+    return state.terminated.exitCode === 0 && !isLooping
+      ? undefined
+      : { code: "exited", text: `${about} has terminated${exit}`, ...details };
   if (state?.running === undefined) return undefined;
   const runs = `${about} runs${restartCount > 0 ? ` (started ${restartCount + 1} times)` : ""}`;
   if (ready === true) return ended === undefined ? undefined : { code: "exited", text: `${runs}${exit}`, ...details };

@@ -192,6 +192,11 @@ describe("lenj why", () => {
     );
   });
 
+  it("explains a container that keeps exiting with 0", () => {
+    const status = "containerStatuses: [{ name: main, restartCount: 1, state: { terminated: { exitCode: 0 } } }]";
+    expect(why("pod/web", pod({ spec: "restartPolicy: Always", status }))).toContain("has terminated; it exited with code 0");
+  });
+
   it("gives a hint for ErrImageNeverPull", () => {
     const status = "containerStatuses: [{ name: main, state: { waiting: { reason: ErrImageNeverPull } } }]";
     expect(why("pod/web", pod({ status }))).toContain("the node lacks web:1: load it under exactly that name with `lenj image load");

@@ -44,6 +44,7 @@ import { runProbe } from "../probes/handlers.js";
 import { getHTTP } from "../probes/http-get.js";
 import type { VolumeUsage } from "../stats/core/usage.js";
 import { readClaimUsage } from "../stats/drivers/claim-usage.js";
+import { emptyDirMeter } from "../stats/drivers/empty-dir-usage.js";
 import { connectSystemPods } from "../system-pods/drivers/lab-socket.js";
 import { volumePlugin } from "../volumes/core/plan.js";
 import { CSIVolumes } from "../volumes/csi/csi-volumes.js";
@@ -68,8 +69,7 @@ export interface HostKubelet {
   readonly observer: PodObserver;
   /** Undefined: this node manages no cgroups. */
   readonly cgroups: CgroupTree | undefined;
-  /** How full the pod's claims are. */
-  readonly claimUsage: (pod: corev1.Pod) => Promise<readonly VolumeUsage[]>;
+  readonly volumeUsage: (pod: corev1.Pod) => Promise<readonly VolumeUsage[]>;
   /** Resolves when a background loop failed by a bug. */
   readonly failed: Promise<Error>;
   /** Containers run on. */
@@ -121,6 +121,8 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
   );
   const claimUsage = (pod: corev1.Pod): Promise<readonly VolumeUsage[]> =>
     readClaimUsage({ volumes, csi, wallMs: () => clock.wallMs() }, pod);
+  const emptyDirs = emptyDirMeter(rootDirectory, clock);
+  const volumeUsage: HostKubelet["volumeUsage"] = async (pod) => [...(await claimUsage(pod)), ...(await emptyDirs(pod))];
   const programs = config.credentialPrograms && openCredentialPrograms(config.credentialPrograms, { clock, logger });
   const kubelet: Kubelet = new Kubelet(config, {
     client,
@@ -173,6 +175,7 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
     meter: hostMeter(
       { rootDirectory, memoryBytes: facts.memoryBytes, clock },
       { cri, pods: () => kubelet.pods(), runtimeOf: (uid) => observer.get(uid), groups: cgroups },
+      emptyDirs,
     ),
     attachedVolumes: csi,
     devices: new PodDevices({ client, drivers: deviceDrivers, store: openClaimStore(`${rootDirectory}/claims`) }),
@@ -232,7 +235,7 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
       signal,
     ),
   );
-  return { kubelet, cri, observer, cgroups, claimUsage, failed: Promise.race([kubelet.failed, tasks.failed]), close };
+  return { kubelet, cri, observer, cgroups, volumeUsage, failed: Promise.race([kubelet.failed, tasks.failed]), close };
 }
 
 /** Undefined where this node is to manage none, or cannot. */

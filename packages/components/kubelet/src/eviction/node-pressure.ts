@@ -164,7 +164,7 @@ export class NodePressure {
     }
     const message = evictionMessage(shortage, victim);
     const graceSeconds = Math.min(soft.podGraceSecondsMax, worker.pod.spec?.terminationGracePeriodSeconds ?? 30);
-    const verdict = { reason: "Evicted", message, isDisruption: true };
+    const verdict = { reason: "Evicted", message, disruption: message };
     this.options.onEvicted?.(evictionSignals[shortage.resource]);
     await this.#end(worker, verdict, signal, isSoft ? Math.max(graceSeconds, hardGraceSeconds) : hardGraceSeconds);
     return true;

@@ -37,10 +37,16 @@ export class ImageCollector {
     const { nodefsCapacityBytes: capacityBytes, nodefsAvailableBytes: availableBytes } = await meter.supply();
     const chosen = planImageGC(uses, { capacityBytes, availableBytes }, policy, this.options.clock.monotonicMs());
     const usedPercent = capacityBytes === 0 ? 0 : 100 - Math.floor((availableBytes * 100) / capacityBytes);
-    if (chosen.length === 0 && usedPercent >= policy.highThresholdPercent)
+    const freedBytes = chosen.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+    if (
+      usedPercent >= policy.highThresholdPercent &&
+      (availableBytes + freedBytes) * 100 < capacityBytes * (100 - policy.lowThresholdPercent)
+    )
       warnNode(
         "FreeDiskSpaceFailed",
-        `Failed to garbage collect required amount of images. The disk is ${usedPercent}% full, and every image is in use.`,
+        `Insufficient free disk space on the node's image filesystem (${usedPercent}% of ${(capacityBytes / 2 ** 30).toFixed(1)} GiB used). ` +
+          `Failed to free sufficient space by deleting unused images (freed ${freedBytes} bytes). ` +
+          "Investigate disk usage, as it could be used by active images, logs, volumes, or other data.",
       );
     return this.#remove(chosen, signal);
   }

@@ -39,6 +39,7 @@ export interface NodeReporterOptions {
   readonly leaseSeconds: number;
 }
 
+const attachAnnotation = "volumes.kubernetes.io/controller-managed-attach-detach";
 const leaseNamespace = "kube-node-lease";
 const readinessOf = ({ status }: corev1.Node): string | undefined => status?.conditions?.find(({ type }) => type === "Ready")?.status;
 const registerRetryMs = 1_000;
@@ -49,11 +50,13 @@ export class NodeReporter {
   #reportedAtMs = Number.NEGATIVE_INFINITY;
   /** From finding or registering the node until its labels are written, so that a failed write is retried. */
   #areLabelsDue = false;
+  #isUnschedulable = false;
   readonly #changed = new Notifier();
 
   constructor(readonly options: NodeReporterOptions) {}
 
   start(tasks: TaskGroup): void {
+    this.#record("Normal", "Starting", "Starting kubelet.");
     tasks.run("node status", (signal) => this.#statusLoop(signal));
     tasks.run("node lease", (signal) => this.#leaseLoop(signal));
   }
@@ -73,6 +76,7 @@ export class NodeReporter {
     this.#node = node;
     // Deleted under a living kubelet: it registers again. Taken for dead by the node controller, which alone says Unknown: it says that it lives.
     if (node === undefined || readinessOf(node) === "Unknown" || hasNewResources(node.status ?? {})) this.wake();
+    else if ((node.spec?.unschedulable === true) !== this.#isUnschedulable) this.wake();
   }
 
   /** Syncs the status now. */
@@ -106,11 +110,12 @@ export class NodeReporter {
       if (this.#node === undefined) throw new Error(`node ${JSON.stringify(nodeName)} not found`);
       this.#areLabelsDue = true;
     }
+    const isUnschedulable = this.#node.spec?.unschedulable === true;
+    if (isUnschedulable !== this.#isUnschedulable) this.#recordChanges([isUnschedulable ? "NodeNotSchedulable" : "NodeSchedulable"]);
+    this.#isUnschedulable = isUnschedulable;
     await this.#reportStatus(this.#node, signal);
-    if (this.#areLabelsDue && this.#node !== undefined) {
-      await this.#reconcileLabels(this.#node, signal);
-      this.#areLabelsDue = false;
-    }
+    if (this.#node !== undefined) await this.#reconcileLabels(this.#node, signal);
+    this.#areLabelsDue = false;
   }
 
   async #register(signal: AbortSignal): Promise<corev1.Node> {
@@ -123,7 +128,7 @@ export class NodeReporter {
       metadata: {
         name: nodeName,
         labels: { ...nodeLabels(facts), ...labels },
-        annotations: { "volumes.kubernetes.io/controller-managed-attach-detach": "true" },
+        annotations: { [attachAnnotation]: "true" },
       },
       spec: {
         ...(taints.length > 0 || unschedulable
@@ -137,7 +142,7 @@ export class NodeReporter {
       const created = await client.create<corev1.Node>(resources.nodes, node, { signal });
       if (created.status?.conditions !== undefined) this.#reportedAtMs = clock.monotonicMs();
       logger.info("Registered node", { node: nodeName });
-      this.#record("Normal", "Starting", "Starting kubelet.");
+      this.#recordChanges(conditionEvents([], created.status?.conditions ?? []));
       return created;
     } catch (error) {
       if (!isAlreadyExists(error)) throw error;
@@ -145,15 +150,21 @@ export class NodeReporter {
     }
   }
 
-  // Updates the labels that the kubelet owns and leaves all others.
+  // Only the labels of the operating system and the architecture are restored at any time.
   async #reconcileLabels(node: corev1.Node, signal: AbortSignal): Promise<void> {
-    const wanted = { ...nodeLabels(this.options.facts()), ...this.options.labels };
-    const missing = Object.fromEntries(Object.entries(wanted).filter(([key, value]) => node.metadata?.labels?.[key] !== value));
-    if (Object.keys(missing).length === 0) return;
+    const wanted = Object.entries({ ...nodeLabels(this.options.facts()), ...this.options.labels }).filter(
+      ([key]) => this.#areLabelsDue || key === "kubernetes.io/os" || key === "kubernetes.io/arch",
+    );
+    const missing = Object.fromEntries(wanted.filter(([key, value]) => node.metadata?.labels?.[key] !== value));
+    const lacksAnnotation = this.#areLabelsDue && node.metadata?.annotations?.[attachAnnotation] !== "true";
+    if (Object.keys(missing).length === 0 && !lacksAnnotation) return;
     this.#node = await this.options.client.patch<corev1.Node>(
       resources.nodes,
       { name: this.options.nodeName },
-      { type: "strategic", body: { metadata: { labels: missing } } },
+      {
+        type: "strategic",
+        body: { metadata: { labels: missing, ...(lacksAnnotation && { annotations: { [attachAnnotation]: "true" } }) } },
+      },
       { signal },
     );
   }
@@ -180,8 +191,14 @@ export class NodeReporter {
       throw error;
     }
     this.#reportedAtMs = clock.monotonicMs();
-    for (const reason of conditionEvents(before.conditions ?? [], status.conditions ?? []))
-      this.#record("Normal", reason, `Node ${nodeName} status is now: ${reason}`);
+    const bootID = status.nodeInfo?.bootID;
+    if ((before.nodeInfo?.bootID || bootID) !== bootID)
+      this.#record("Warning", "Rebooted", `Node ${nodeName} has been rebooted, boot id: ${bootID}`);
+    this.#recordChanges(conditionEvents(before.conditions ?? [], status.conditions ?? []));
+  }
+
+  #recordChanges(reasons: readonly string[]): void {
+    for (const reason of reasons) this.#record("Normal", reason, `Node ${this.options.nodeName} status is now: ${reason}`);
   }
 
   async #leaseLoop(signal: AbortSignal): Promise<void> {

@@ -12,7 +12,7 @@ const pollMs = 100;
 const verdict: PodVerdict = {
   reason: "Terminated",
   message: "Pod was terminated in response to imminent node shutdown.",
-  isDisruption: true,
+  disruption: "Pod was terminated in response to imminent node shutdown.",
 };
 
 export interface NodeShutdownOptions {

@@ -39,13 +39,9 @@ export interface StartInput {
   readonly hostsFile: string;
   /** The restart count from the pod's status, for a container that the runtime no longer has. */
   readonly previousRestarts: number | undefined;
-  /** Containers whose preStop hook ran. */
-  readonly hooked: Set<string>;
   /** Users of the pod's own. */
   readonly users: UserRange | undefined;
   readonly signal: AbortSignal;
-  /** Only this interrupts a postStart hook: as upstream, a pod that is deleted meanwhile stays Terminating until the hook ends. */
-  readonly closing: AbortSignal;
 }
 
 /** Why a container does not run: the waiting state to report. */
@@ -208,7 +204,7 @@ async function runPostStart(ports: PodPorts, input: StartInput, containerID: str
   if (handler === undefined) return undefined;
   const podIP = input.runtime.sandboxes[0]?.ips[0] ?? "";
   try {
-    await runHook(ports, handler, { pod: facts.pod, containerID, container, podIP, timeoutMs: 0, signal: input.closing });
+    await runHook(ports, handler, { pod: facts.pod, containerID, container, podIP, timeoutMs: 0, signal });
     return undefined;
   } catch (error) {
     if (signal.aborted) throw error;
@@ -223,7 +219,6 @@ async function runPostStart(ports: PodPorts, input: StartInput, containerID: str
       graceSeconds: probeGraceSeconds(facts.pod, container, "unknown"),
       message: "FailedPostStartHook",
       podIP,
-      hooked: input.hooked,
       signal,
     }).catch((cause: unknown) => {
       if (signal.aborted) throw cause;

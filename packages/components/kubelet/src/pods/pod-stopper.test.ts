@@ -20,6 +20,6 @@ it.each([
     },
     events: { record: (_pod: unknown, _type: string, reason: string) => void told.push(reason) },
   } as unknown as PodPorts;
-  await expect(stopPod(ports, { pod, runtime, graceSeconds: 1, hooked: new Set(), signal: interrupt.signal })).rejects.toThrow();
+  await expect(stopPod(ports, { pod, runtime, graceSeconds: 1, signal: interrupt.signal })).rejects.toThrow();
   expect(told).toEqual(expected);
 });

@@ -1,5 +1,6 @@
 // Stopping containers and whole pods: hooks, grace, order. Upstream: kuberuntime killContainer, killPod.
 import { delay } from "@lenj/base";
+import { lastingContainers } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
 import { criErrorCode, criNotFound, describeCRIError } from "../cri/core/errors.js";
 import type { PodRuntimeState } from "../cri/core/runtime-state.js";
@@ -18,8 +19,6 @@ export interface StopContainerInput {
   /** Text of the Killing event. */
   readonly message: string;
   readonly podIP: string;
-  /** Containers whose preStop hook ran or runs; a shortened grace period does not run it again. */
-  readonly hooked: Set<string>;
   /** Resolves when the containers that this one outlives have ended; it never rejects. Absent: there are none. */
   readonly turn?: Promise<unknown>;
   readonly signal?: AbortSignal | undefined;
@@ -29,10 +28,8 @@ export interface StopContainerInput {
 export async function stopContainer(ports: PodPorts, input: StopContainerInput): Promise<void> {
   const { pod, containerID, signal } = input;
   const startedMs = ports.clock.monotonicMs();
-  const isFirst = !input.hooked.has(containerID);
-  input.hooked.add(containerID);
-  if (pod !== undefined && isFirst) ports.events.record(pod, "Normal", "Killing", input.message, input.name);
-  if (isFirst) await runPreStop(ports, input);
+  if (pod !== undefined) ports.events.record(pod, "Normal", "Killing", input.message, input.name);
+  await runPreStop(ports, input);
   const elapsedMs = (): number => ports.clock.monotonicMs() - startedMs;
   if (input.turn !== undefined) await waitForTurn(ports, input.turn, input.graceSeconds * 1000 - elapsedMs(), signal);
   try {
@@ -68,15 +65,15 @@ export interface StopPodInput {
   readonly pod: corev1.Pod | undefined;
   readonly runtime: PodRuntimeState;
   readonly graceSeconds: number;
-  readonly hooked: Set<string>;
   readonly signal?: AbortSignal | undefined;
 }
 
 /** Stops all containers of a pod in their order. Rejects when one would not stop. */
-export async function stopContainers(ports: PodPorts, input: StopPodInput): Promise<void> {
-  const { pod, runtime, graceSeconds, hooked, signal } = input;
+async function stopContainers(ports: PodPorts, input: StopPodInput): Promise<void> {
+  const { pod, runtime, graceSeconds, signal } = input;
   const podIP = runtime.sandboxes[0]?.ips[0] ?? "";
   const stops: Promise<void>[] = [];
+  const lasting = new Set(lastingContainers(pod ?? {}).map(({ name }) => name));
   let turn: Promise<unknown> | undefined;
   for (const group of stopOrder(pod, runtime)) {
     const ending = group.map((step) =>
@@ -86,13 +83,14 @@ export async function stopContainers(ports: PodPorts, input: StopPodInput): Prom
         graceSeconds,
         message: `Stopping container ${step.name}`,
         podIP,
-        hooked,
         ...(turn === undefined ? {} : { turn }),
         signal,
       }),
     );
     stops.push(...ending);
-    turn = Promise.allSettled(turn === undefined ? ending : [turn, ...ending]);
+    // Sidecars wait for neither init containers nor ephemeral containers.
+    const awaited = ending.filter((_, index) => lasting.has(group[index]?.name ?? ""));
+    turn = Promise.allSettled([turn, ...awaited]);
   }
   const failed = (await Promise.allSettled(stops)).find((result) => result.status === "rejected");
   if (failed !== undefined) throw failed.reason;
@@ -107,7 +105,7 @@ export async function stopPod(ports: PodPorts, input: StopPodInput): Promise<voi
       await ports.cri.stopPodSandbox(sandbox.id, { signal });
     } catch (error) {
       if (criErrorCode(error) === criNotFound) continue;
-      // A stop that was interrupted, by a shorter grace period or by the kubelet's exit, is retried and is not a failure.
+      // A stop that was interrupted by the kubelet's exit is retried and is not a failure.
       if (pod !== undefined && signal?.aborted !== true)
         ports.events.record(
           pod,

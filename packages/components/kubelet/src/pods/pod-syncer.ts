@@ -1,5 +1,5 @@
 // One sync of a running pod: directories, cgroup, volumes, then the steps of its plan. Upstream: Kubelet.SyncPod, kuberuntime SyncPod.
-import type { Timer } from "@lenj/base";
+import { delay, emulatedRelease, type Timer } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { fitBoth, podSettings } from "../cgroups/core/cgroup.js";
 import { containerResources } from "../cri/core/container-config.js";
@@ -33,7 +33,7 @@ import {
 import { probeGraceSeconds } from "./core/termination.js";
 import type { UserRange } from "./core/user-range.js";
 import type { PodPorts, ReadyVolume } from "./pod-ports.js";
-import { stopContainer, stopContainers, stopPod } from "./pod-stopper.js";
+import { stopContainer, stopPod } from "./pod-stopper.js";
 
 /** For each pod: the sandbox and the memory limit that the runtime was last given. */
 const sentLimits = new WeakMap<SyncInput["applied"], string>();
@@ -44,12 +44,12 @@ export interface SyncInput {
   readonly findings: ContainerFindings;
   readonly backoff: Backoff;
   readonly previous: corev1.PodStatus;
-  readonly hooked: Set<string>;
   /** What the containers run with; kept current here. */
   readonly applied: Map<string, corev1.ResourceRequirements>;
+  /** Aborted when the kubelet exits. */
   readonly signal: AbortSignal;
-  /** Aborted only when the kubelet exits, not when the pod is to terminate. */
-  readonly closing: AbortSignal;
+  /** Also aborted when the pod is to terminate. It ends only the wait for volumes. */
+  readonly interrupt: AbortSignal;
   /** Called when a runtime change affects the pod's status. `seen` is the state to report, if not the newest. */
   readonly onProgress: (waiting: ReadonlyMap<string, WaitingReason>, seen?: PodRuntimeState) => void;
 }
@@ -67,9 +67,6 @@ export interface SyncOutcome {
 const retryMs = 10_000;
 const heldRetryMs = 250;
 
-/** Restarting all containers ignores the pod's grace period, as upstream. */
-const resetGraceSeconds = 0;
-
 /**
  * How long the status update for a replaced container or a new sandbox is held back, so that it can be merged with the one for the next
  * container start. Upstream relists once a second, and clients rely on not seeing the brief state in between.
@@ -84,7 +81,7 @@ export class PodSyncer {
 
   /** Rejects with VolumeError, or with the runtime's error when the sandbox cannot be made. */
   async sync(input: SyncInput): Promise<SyncOutcome> {
-    const { pod, signal } = input;
+    const { pod, interrupt } = input;
     const { ports } = this;
     const problem = pod.spec?.hostNetwork === true ? undefined : ports.networkProblem();
     if (problem !== undefined) {
@@ -101,12 +98,13 @@ export class PodSyncer {
         "FailedMount",
         `MountVolume.SetUp failed for volume ${JSON.stringify(error.volume)} : ${error.message}`,
       );
-    const { volumes, stale } = await ports.volumes.prepare(facts, signal).catch((error: unknown) => {
+    const { volumes, stale } = await ports.volumes.prepare(facts, interrupt).catch((error: unknown) => {
       for (const one of error instanceof VolumeError ? [error, ...error.others] : [])
         if (!(one.cause instanceof NotAttachedError)) failedMount(one);
       throw error;
     });
     for (const error of stale) failedMount(error);
+    interrupt.throwIfAborted();
     const nowMs = ports.clock.wallMs();
     const { runtime, findings, backoff, applied } = input;
     // A held container returns when its fault ends, however often it was killed before.
@@ -177,6 +175,8 @@ export class PodSyncer {
     for (const held of plan.heldBack) {
       waiting.set(held.name, { reason: "CrashLoopBackOff", message: held.message });
       retryAtMs = earliest(retryAtMs, held.untilMs);
+      // Before 1.35, a back-off is retried like any other failure.
+      if (emulatedRelease() < "1.35") retryAtMs = earliest(retryAtMs, ports.clock.wallMs() + retryMs);
       ports.events.record(
         pod,
         "Warning",
@@ -218,7 +218,7 @@ export class PodSyncer {
     if (plan.killPod !== undefined) {
       if (plan.createSandbox !== undefined && plan.createSandbox.attempt > 0)
         ports.events.record(pod, "Normal", "SandboxChanged", "Pod sandbox changed, it will be killed and re-created.");
-      await stopPod(ports, { pod, runtime, graceSeconds: pod.spec?.terminationGracePeriodSeconds ?? 30, hooked: input.hooked, signal });
+      await stopPod(ports, { pod, runtime, graceSeconds: pod.spec?.terminationGracePeriodSeconds ?? 30, signal });
     }
     for (const step of plan.kill) {
       const container = findPodContainer(pod, step.name)?.container;
@@ -230,7 +230,6 @@ export class PodSyncer {
         graceSeconds: probeGraceSeconds(pod, container, step.reason),
         message: step.because,
         podIP: runtime.sandboxes[0]?.ips[0] ?? "",
-        hooked: input.hooked,
         signal,
       });
     }
@@ -249,6 +248,16 @@ export class PodSyncer {
     let { runtime } = input;
     let retryAtMs: number | undefined;
     if (plan.createSandbox === undefined && plan.start.length === 0) return undefined;
+    const devices = await ports.devices.prepare(pod, signal).catch((error: unknown) => {
+      if (!signal.aborted)
+        ports.events.record(
+          pod,
+          "Warning",
+          "FailedPrepareDynamicResources",
+          `Failed to prepare dynamic resources: ${(error as Error).message}`,
+        );
+      throw error;
+    });
     const attempt = plan.createSandbox?.attempt ?? runtime.sandboxes[0]?.attempt ?? 0;
     const hasUsers = pod.spec?.hostUsers === false && this.#canMapUsers(pod);
     const users = hasUsers ? await ports.users.rangeOf(podUID(pod)) : undefined;
@@ -260,16 +269,6 @@ export class PodSyncer {
     }
     const sandbox = runtime.sandboxes[0];
     if (sandbox === undefined || plan.start.length === 0) return undefined;
-    const devices = await ports.devices.prepare(pod, signal).catch((error: unknown) => {
-      if (!signal.aborted)
-        ports.events.record(
-          pod,
-          "Warning",
-          "FailedPrepareDynamicResources",
-          `Failed to prepare dynamic resources: ${(error as Error).message}`,
-        );
-      throw error;
-    });
     const facts = this.#facts(pod, runtime);
     const hosts = await this.#writeHostsFile(facts);
     for (const step of plan.start) {
@@ -297,9 +296,7 @@ export class PodSyncer {
         hostsFile: hosts,
         users,
         previousRestarts: restartsBefore(before),
-        hooked: input.hooked,
         signal,
-        closing: input.closing,
       });
       runtime = await ports.observer.observe(podUID(pod), signal);
       waiting.delete(step.name);
@@ -314,35 +311,30 @@ export class PodSyncer {
             : wallNowMs + Math.ceil(Math.max(failure.retryAtMs - ports.clock.monotonicMs(), 0)),
         );
       }
-      input.onProgress(waiting);
+      if (failure === undefined) input.onProgress(waiting);
     }
     // A sidecar that runs calls for the next step at once.
     return plan.start.some(({ name, role }) => role === "sidecar" && !waiting.has(name)) ? ports.clock.wallMs() : retryAtMs;
   }
 
   /** Once nothing is left the next sync finds a pod that has yet to begin. Interrupted, it is planned again. */
-  async #reset({ name, because, exitedAtMs }: ResetStep, { pod, runtime, ...input }: SyncInput): Promise<Omit<SyncOutcome, "resize">> {
+  async #reset({ name }: ResetStep, { pod, runtime, signal, onProgress }: SyncInput): Promise<Omit<SyncOutcome, "resize">> {
     const { ports } = this;
-    const { signal, hooked } = input;
-    ports.events.record(pod, "Normal", "Killing", because, name);
-    await stopContainers(ports, { pod, runtime, graceSeconds: resetGraceSeconds, hooked, signal });
-    // Report each container's exit status before the container is removed.
-    await ports.observer.observe(podUID(pod), signal);
-    const waiting = new Map<string, WaitingReason>(
-      podContainers(pod)
-        .filter(({ role }) => role !== "ephemeral")
-        .map(({ container }) => [container.name, { reason: restartingAllContainers, message: because, isCertain: true }]),
-    );
-    input.onProgress(waiting);
-    const cause = findPodContainer(pod, name);
-    if (cause !== undefined) input.backoff.next(backoffKey(pod, cause.container), exitedAtMs, ports.clock.wallMs());
+    const own = runtime.containers.filter((record) => findPodContainer(pod, record.name)?.role !== "ephemeral");
+    const kill = { pod, container: undefined, graceSeconds: 0, message: "killing", podIP: "", signal };
+    for (const { id, name, state } of own) if (state !== "exited") await stopContainer(ports, { ...kill, containerID: id, name });
+    const waiting = new Map<string, WaitingReason>(own.map((record) => [record.name, restartingAllContainers]));
+    onProgress(waiting);
+    // There is no back-off. Only this keeps a container that exits at once from restarting its pod without a pause.
+    await delay(ports.clock, statusDelayMs, signal);
     // The cause goes last: as long as it is there, a restarted kubelet knows what has to be done.
-    const order = [...runtime.containers].sort((left, right) => Number(left.name === name) - Number(right.name === name));
+    const order = own.sort((left, right) => Number(left.name === name) - Number(right.name === name));
     for (const container of order) {
       await ports.files.removeLog(podIdentity(pod), container);
       await ports.cri.removeContainer(container.id, { signal });
     }
-    return { waiting, retryAtMs: ports.clock.wallMs() };
+    await ports.observer.observe(podUID(pod), signal);
+    return { waiting: new Map(), retryAtMs: ports.clock.wallMs() };
   }
 
   async #createSandbox(pod: corev1.Pod, config: Draft<wire.PodSandboxConfig>, signal: AbortSignal): Promise<void> {

@@ -3,12 +3,14 @@
 // Owns:  the pod's stage, its back-offs, its loop. One step at a time; the loop's only wait is at its end.
 // Not:   what to do in the runtime (core/plan.ts), how it is done (pod-syncer.ts, pod-stopper.ts).
 // K1. Stages only go forward: running → stopping → stopped.
-// K2. Terminating a pod immediately interrupts its worker's current operation, such as a pull. Only a postStart hook runs to its end.
+// K2. Terminating a pod interrupts only a wait for volumes. A pull, a hook or a stop runs to its end, also if the grace period is shortened.
 // K3. After `stopped` no container of the pod runs, its volumes are unmounted and its cgroup is gone.
 // K4. A worker interrupted at any point leaves nothing that a new worker does not find in the runtime again.
 // K5. After a failure the next try waits for its time; news of the runtime does not bring it forward, news of the pod does.
 // K6. A sync is not notified of the changes that it caused. A container exit during a sync triggers the next one at once.
-// Source: pkg/kubelet/pod_workers.go.
+// K7. Why a container did not start is reported by the next sync, or at once if this one changed the runtime. So a container that waits
+//     for its back-off shows its exit, and CrashLoopBackOff only after other news or a minute.
+// Source: pkg/kubelet/pod_workers.go, reason_cache.go.
 import { Notifier, pause } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { emptyRuntimeState, hasEndedBetween, type PodRuntimeState } from "../cri/core/runtime-state.js";
@@ -42,12 +44,13 @@ const deferredRetryMs = 5_000;
 /** That the node has seen a deletion is worth a write of its own only where stopping takes longer. */
 const quickStopMs = 1_000;
 
+const sizeOf = ({ sandboxes, containers }: PodRuntimeState): number => sandboxes.length + containers.length;
+
 export class PodWorker {
   readonly uid: string;
   readonly #syncer: PodSyncer;
   readonly #resizeEvents: ResizeEvents;
   readonly #backoff = new Backoff();
-  readonly #hooked = new Set<string>();
   readonly #applied: Map<string, corev1.ResourceRequirements>;
   readonly #close = new AbortController();
   #pod: corev1.Pod;
@@ -64,6 +67,7 @@ export class PodWorker {
   #resize: ResizeProblem | undefined;
   /** Status of a pod that was over, or refused, before this kubelet started: there is nothing to add to it. */
   #lastWord: corev1.PodStatus | undefined;
+  #statusAtStop: corev1.PodStatus | undefined;
   #loop: Promise<void> | undefined;
   /** What the last status was made of. The runtime may have more: a container whose hook still runs. */
   #shown: PodRuntimeState | undefined;
@@ -139,7 +143,7 @@ export class PodWorker {
     this.#wake.notify();
   }
 
-  /** Ends the pod (K1, K2). While it stops already, only a shorter period changes anything. */
+  /** Ends the pod (K1, K2). While it stops already, a shorter period counts only for the next attempt. */
   stop(options: { readonly verdict?: PodVerdict; readonly graceSeconds: number }): void {
     const stage = this.#stage;
     if (stage.name === "stopped" || (stage.name === "stopping" && options.graceSeconds >= stage.graceSeconds)) return;
@@ -210,7 +214,7 @@ export class PodWorker {
       case "running":
         return this.#syncRunning(signal).finally(() => tell("sync"));
       case "stopping":
-        await this.#syncStopping(this.#stage, signal).finally(() => tell("kill"));
+        await this.#syncStopping(this.#stage, this.#close.signal).finally(() => tell("kill"));
         return 0;
       case "stopped":
         // Reported again after each update: the pod may have been marked for deletion since.
@@ -247,25 +251,26 @@ export class PodWorker {
         findings: this.findings,
         backoff: this.#backoff,
         previous: status,
-        hooked: this.#hooked,
         applied: this.#applied,
-        signal,
-        closing: this.#close.signal,
+        signal: this.#close.signal,
+        interrupt: signal,
         onProgress: (waiting, seen) => {
           this.#waiting = new Map([...this.#waiting, ...waiting]);
           this.#report(seen ?? observer.get(this.uid) ?? runtime);
         },
       })
       .finally(() => (this.#isSyncing = false));
-    this.#waiting = outcome.waiting;
     if (target === this.#pod) this.#resize = outcome.resize;
     const latest = observer.get(this.uid) ?? emptyRuntimeState(this.uid, "", "");
+    const hasChanged = hasEndedBetween(runtime, latest) || sizeOf(runtime) !== sizeOf(latest);
+    if (hasChanged) this.#waiting = outcome.waiting;
     const after = this.#report(latest);
+    this.#waiting = outcome.waiting;
     if (this.#resize !== undefined) this.#resizeEvents.onProblem(this.#pod, this.#resize);
     else if (!isResizing(this.#pod, latest, this.#applied)) this.#resizeEvents.onSettled(this.#pod);
     probes.poke(this.uid);
     // K6.
-    if (this.#isOver(after) || hasEndedBetween(runtime, latest)) return 0;
+    if (this.#isOver(after) || hasEndedBetween(runtime, latest) || (hasChanged && outcome.waiting.size > 0)) return 0;
     const nowMs = clock.wallMs();
     const resizeRetryMs = this.#resize?.reason === "Deferred" ? nowMs + deferredRetryMs : undefined;
     const dueMs = [outcome.retryAtMs, deadlineMs, resizeRetryMs]
@@ -296,15 +301,14 @@ export class PodWorker {
 
   async #syncStopping(stage: Extract<Stage, { name: "stopping" }>, signal: AbortSignal): Promise<void> {
     const { observer, probes, volumes, devices, cgroups, tokens, images } = this.ports;
-    this.#waiting = new Map();
+    this.#waiting = new Map([...this.#waiting].filter(([, { isCertain }]) => isCertain !== true));
+    this.#statusAtStop ??= this.ports.reporter.get(this.uid);
     const before = await observer.observe(this.uid, signal);
     const isNews = stage.verdict !== undefined || this.#shown === undefined || hasEndedBetween(this.#shown, before);
     if (isNews) this.#report(before);
     const late = isNews ? undefined : this.ports.clock.after(quickStopMs, () => this.#report(observer.get(this.uid) ?? before));
     const { graceSeconds } = stage;
-    await stopPod(this.ports, { pod: this.#pod, runtime: before, graceSeconds, hooked: this.#hooked, signal }).finally(() =>
-      late?.cancel(),
-    );
+    await stopPod(this.ports, { pod: this.#pod, runtime: before, graceSeconds, signal }).finally(() => late?.cancel());
     const after = await observer.observe(this.uid, signal);
     if (after.containers.some((container) => container.state === "running"))
       throw new Error("Detected running containers after a successful stop");
@@ -384,6 +388,7 @@ export class PodWorker {
       hostIPs: settings.nodeIPs,
       nowMs: clock.wallMs(),
       stage: this.#stage.name,
+      statusAtStop: this.#statusAtStop,
       applied: this.#applied,
       hasRecursiveReadOnly: runtimeFeatures(runtimeHandler(this.#pod.spec?.runtimeClassName)).recursiveReadOnlyMounts === true,
       resize: this.#stage.name === "running" ? this.#resizeState(runtime) : undefined,

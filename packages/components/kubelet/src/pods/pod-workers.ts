@@ -1,7 +1,7 @@
 // All pods of the node: admission, one worker per pod, and cleanup of orphaned pods.
 //
 // Owns:  the workers; the verdict on pods that are refused.
-// W1. A pod is admitted before anything of it is made. After a restart, one that already runs here must still match the node's labels and taints.
+// W1. A pod is admitted before anything of it is made. After a restart, one that already runs here must still fit, and match the node's labels and taints.
 // W2. Nothing in the runtime, on disk or in the cgroups is treated as left over before all sources were read once, but what is a static pod's.
 // W3. A pod that left its source ends with its own grace period, and no longer counts when others are admitted.
 // W4. A static pod starts only when the one of the same name before it has ended; one whose file came back, when nothing of it is left.
@@ -9,11 +9,12 @@
 import type { corev1 } from "@lenj/proto/k8s";
 import { ignoreGone } from "../cri/core/errors.js";
 import { hasEndedBetween, type PodRuntimeState } from "../cri/core/runtime-state.js";
-import { type AdmitInput, admitPod, placementProblem, resizeProblem } from "../node/core/admit.js";
+import { type AdmitInput, admitPod, placementProblem, resizeProblem, resourceShortage } from "../node/core/admit.js";
 import { choosePreempted, preempted } from "../node/core/preemption.js";
 import { planGarbage } from "./core/garbage.js";
 import { isStaticPod, podKey, podUID } from "./core/identity.js";
 import { isTerminalPhase } from "./core/phase.js";
+import { appliedBefore, withApplied } from "./core/resize.js";
 import { isOtherGeneration } from "./core/static-pod.js";
 import { type PodVerdict, rejectedStatus } from "./core/status.js";
 import { graceSeconds } from "./core/termination.js";
@@ -28,7 +29,7 @@ const collectedAtOnceMax = 32;
 export class PodWorkers {
   readonly #workers = new Map<string, PodWorker>();
   /** Refused pods: they stay refused whatever else changes. */
-  readonly #rejected = new Set<string>();
+  readonly rejected = new Map<string, corev1.Pod>();
   /** Gone from their source, but still stopping. */
   readonly #leaving = new Set<string>();
   /** Static pods whose turn has not come (W4), oldest first. */
@@ -78,7 +79,7 @@ export class PodWorkers {
       known.update(pod);
       return;
     }
-    if (this.#rejected.has(uid)) return;
+    if (this.rejected.has(uid)) return;
     if (this.#mustWait(pod)) {
       this.#queued.set(uid, pod);
       return;
@@ -108,7 +109,7 @@ export class PodWorkers {
     this.#queued.delete(uid);
     const worker = this.#workers.get(uid);
     if (worker === undefined) {
-      this.#rejected.delete(uid);
+      this.rejected.delete(uid);
       this.ports.reporter.forget(uid);
       return;
     }
@@ -216,8 +217,10 @@ export class PodWorkers {
     if (isTerminalPhase(pod.status?.phase) || pod.metadata?.deletionTimestamp !== undefined) return undefined;
     const input = { ...this.admission(), pod, others: this.active() };
     // W1. A static pod may come before the Node is known.
-    if ((this.ports.observer.get(podUID(pod))?.containers.length ?? 0) > 0)
-      return isStaticPod(pod) ? undefined : placementProblem({ ...input, others: [] });
+    if ((this.ports.observer.get(podUID(pod))?.containers.length ?? 0) > 0) {
+      const running = { ...input, pod: withApplied(pod, appliedBefore(pod.status, pod.spec?.resources !== undefined)) };
+      return isStaticPod(pod) ? undefined : (resourceShortage(running) ?? placementProblem(running));
+    }
     const victims = choosePreempted(input);
     const verdict = admitPod(victims.length === 0 ? input : { ...input, others: input.others.filter((other) => !victims.includes(other)) });
     for (const victim of verdict === undefined ? victims : []) {
@@ -229,7 +232,7 @@ export class PodWorkers {
 
   #reject(pod: corev1.Pod, verdict: PodVerdict): void {
     const { events, reporter, clock, logger } = this.ports;
-    this.#rejected.add(podUID(pod));
+    this.rejected.set(podUID(pod), pod);
     logger.info("Pod was rejected", { pod: podKey(pod), reason: verdict.reason });
     events.record(pod, "Warning", verdict.reason, verdict.message);
     reporter.report(pod, rejectedStatus(pod, verdict, clock.wallMs()));
@@ -253,7 +256,7 @@ export class PodWorkers {
       (runtime.containers.some((container) => container.state === "running") || runtime.sandboxes.some((sandbox) => sandbox.ready))
     ) {
       logger.info("Stopping an orphaned pod", { pod: `${runtime.namespace}/${runtime.name}`, uid: runtime.uid });
-      await stopPod(this.ports, { pod: undefined, runtime, graceSeconds: orphanGraceSeconds, hooked: new Set(), signal });
+      await stopPod(this.ports, { pod: undefined, runtime, graceSeconds: orphanGraceSeconds, signal });
       await observer.observe(runtime.uid, signal);
     }
     const state = observer.get(runtime.uid) ?? runtime;

@@ -190,12 +190,11 @@ export class StatusReporter implements PodStatuses {
     if (current === undefined) return;
     const before = current.status ?? {};
     const after = merged(entry.status, before);
-    const change: Record<string, unknown> = {};
-    for (const field of ownedFields) {
-      if (sameJSON(before[field], after[field])) continue;
-      change[field] = after[field] ?? null;
-    }
-    if (Object.keys(change).length === 0) return;
+    if (sameJSON(pick(before), pick(after))) return;
+    // An empty value is no reason for a write, but is part of one.
+    const isChanged = (field: keyof corev1.PodStatus): boolean =>
+      !(sameJSON(before[field], after[field]) && field in before === field in after);
+    const change = Object.fromEntries(ownedFields.filter(isChanged).map((field) => [field, after[field] ?? null]));
     const body = { metadata: { uid: current.metadata?.uid, resourceVersion: current.metadata?.resourceVersion }, status: change };
     const key = { namespace: podNamespace(entry.pod), name: podName(entry.pod) };
     try {
@@ -247,19 +246,14 @@ export class StatusReporter implements PodStatuses {
 function merged(own: corev1.PodStatus, theirs: corev1.PodStatus): corev1.PodStatus {
   const ownTypes = new Set<string>([...kubeletConditionTypes, ...(own.conditions ?? []).map((condition) => condition.type)]);
   const others = (theirs.conditions ?? []).filter((condition) => !ownTypes.has(condition.type));
-  // Order as it is where nothing was added, so that nothing seems changed.
-  const order = (theirs.conditions ?? []).map((condition) => condition.type as string);
-  const rank = (type: string): number => (order.includes(type) ? order.indexOf(type) : order.length);
-  const conditions = [...(own.conditions ?? []), ...others].map((condition, position) => ({ condition, position }));
-  conditions.sort((left, right) => rank(left.condition.type) - rank(right.condition.type) || left.position - right.position);
-  return {
-    ...own,
-    ...(own.conditions === undefined && others.length === 0 ? {} : { conditions: conditions.map((entry) => entry.condition) }),
-  };
+  const conditions = [...others, ...(own.conditions ?? [])];
+  return conditions.length === 0 ? own : { ...own, conditions };
 }
 
-function pick(status: corev1.PodStatus): Partial<corev1.PodStatus> {
-  return Object.fromEntries(ownedFields.flatMap((field) => (status[field] === undefined ? [] : [[field, status[field]]])));
+/** The order of conditions is no reason for a write. */
+function pick(status: corev1.PodStatus): object {
+  const conditions = Object.fromEntries((status.conditions ?? []).map((condition) => [condition.type, condition]));
+  return { ...Object.fromEntries(ownedFields.map((field) => [field, status[field]])), conditions };
 }
 
 function newerOf(written: corev1.Pod | undefined, seen: corev1.Pod): corev1.Pod {

@@ -77,8 +77,8 @@ function redirectOf(url: string, reply: ProbeReply): URL | undefined {
   }
 }
 
-/** How TLS libraries report a response that is no TLS record. */
-const notTLS = /wrong.version.number|packet.length.too.long|record.layer.failure/i;
+/** How OpenSSL reports a response that is no TLS record. */
+const notTLS = ["ERR_SSL_WRONG_VERSION_NUMBER", "ERR_SSL_PACKET_LENGTH_TOO_LONG", "ERR_SSL_RECORD_LAYER_FAILURE"];
 
 async function getOnce(network: ProbeNetwork, { origin, path, headers: own }: Hop, signal: AbortSignal): Promise<ProbeReply> {
   const { protocol, hostname, port: given } = new URL(origin);
@@ -89,7 +89,7 @@ async function getOnce(network: ProbeNetwork, { origin, path, headers: own }: Ho
     return await network.get({ protocol, host, port, path, headers, signal });
   } catch (error) {
     const request = `Get ${JSON.stringify(origin + path)}`;
-    if (notTLS.test((error as Error).message))
+    if (notTLS.includes((error as NodeJS.ErrnoException).code ?? ""))
       throw new PlainHTTPError(`${request}: http: server gave HTTP response to HTTPS client`, { cause: error });
     const why = signal.aborted
       ? "context deadline exceeded (Client.Timeout exceeded while awaiting headers)"

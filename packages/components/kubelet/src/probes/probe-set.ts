@@ -2,7 +2,7 @@
 //
 // Owns:  the timers and the state machines (core/probe-worker.ts).
 // Q1. One probe of a container runs at a time; a slow one delays its next, not others.
-// Q2. `onChange` is called after the new verdict can be read.
+// Q2. `onChange` is called after the new verdict can be read, also when a tick first finds that its container has exited.
 // Q3. A probe runs only at its period, counted from the pod's first sync: an initial delay lasts until the next tick. Only a readiness
 //     probe ticks as soon as its container has started, and counts from then.
 // Source: pkg/kubelet/prober/worker.go, UpdatePodStatus in prober_manager.go.
@@ -35,6 +35,7 @@ interface Running {
   timer: Timer | undefined;
   /** The container whose start last triggered it (Q3). */
   triggeredID?: string;
+  tickedID?: string | undefined;
   busy: boolean;
   closed: boolean;
 }
@@ -125,7 +126,12 @@ export class ProbeSet implements PodProbes {
   #tick(uid: string, entry: Running): void {
     const { clock } = this.options;
     const subject = this.#subject(uid, entry);
+    const before = subject && entry.worker.verdict(subject.containerID);
     const tick = entry.worker.tick(subject, clock.wallMs());
+    const isNews =
+      subject !== undefined && (subject.containerID !== entry.tickedID || entry.worker.verdict(subject.containerID) !== before);
+    entry.tickedID = subject?.containerID;
+    if (isNews && !subject.running) this.options.onChange(uid);
     if (tick.verb === "wait") {
       this.#schedule(uid, entry, periodMs(entry.worker.probe));
       return;

@@ -34,6 +34,8 @@ describe("assignProcessors()", () => {
     expect(assignExclusiveCPUs(pod("a", [container("x", "2"), container("y", "1500m")]), {}, machine)).toEqual({ x: [1, 5] });
     const burstable = pod("b", [{ name: "x", resources: { requests: { cpu: "2" } } }]);
     expect(assignExclusiveCPUs(burstable, {}, machine)).toEqual({});
+    const resources = container("x", "2").resources ?? {};
+    expect(assignExclusiveCPUs({ spec: { resources, containers: [container("x", "2")] } }, {}, machine)).toEqual({});
     expect(assignExclusiveCPUs(pod("c", [container("x", "8")]), {}, machine)).toBe(
       "Allocate failed due to not enough cpus available to satisfy request: requested=8, available=7, which is unexpected",
     );

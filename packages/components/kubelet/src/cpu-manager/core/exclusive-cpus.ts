@@ -13,10 +13,10 @@ import { chooseCPUs, formatCPUSet, type LogicalCPU } from "./cpu-set.js";
 /** CPUs by pod and container. */
 export type CPUAssignments = Readonly<Record<string, Readonly<Record<string, readonly number[]>>>>;
 
-/** How many it is to have for itself. */
+/** How many it is to have for itself. A pod with pod-level resources shares all. */
 export function exclusiveCount(pod: corev1.Pod, container: corev1.Container): number {
   const milliCPU = milliUnits(container.resources?.requests?.["cpu"] ?? container.resources?.limits?.["cpu"]);
-  return qosClass(pod) === "Guaranteed" && milliCPU % 1_000 === 0 ? milliCPU / 1_000 : 0;
+  return qosClass(pod) === "Guaranteed" && pod.spec?.resources === undefined && milliCPU % 1_000 === 0 ? milliCPU / 1_000 : 0;
 }
 
 export function sharedCPUs(all: readonly LogicalCPU[], assignments: CPUAssignments): number[] {

@@ -2,6 +2,7 @@
 
 import type { corev1 } from "@lenj/proto/k8s";
 import { podSettings } from "../../cgroups/core/cgroup.js";
+import { podContainers } from "../../pods/core/containers.js";
 import { labels, podLogDirectory, podName, podNamespace, podUID } from "../../pods/core/identity.js";
 import type { DNSSettings } from "../../pods/core/network/resolv-conf.js";
 import { type UserRange, usersPerPod } from "../../pods/core/user-range.js";
@@ -73,9 +74,7 @@ export function portMappings(pod: corev1.Pod): Draft<cri.PortMapping>[] {
 function sandboxSecurity(pod: corev1.Pod, users: UserRange | undefined): Draft<cri.LinuxSandboxSecurityContext> {
   const spec = pod.spec;
   const context = spec?.securityContext;
-  const privileged = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].some(
-    (container) => container.securityContext?.privileged === true,
-  );
+  const privileged = podContainers(pod).some(({ container }) => container.securityContext?.privileged === true);
   return {
     namespaceOptions: namespaceOptions(pod, users),
     privileged,

@@ -9,7 +9,7 @@ describe("withDefaultTag", () => {
     [`a@sha256:${"0".repeat(64)}`, `a@sha256:${"0".repeat(64)}`],
   ])("%s: %s", (name, expected) => expect(withDefaultTag(name)).toBe(expected));
   it.each([
-    ["Busybox", "repository name must be lowercase"],
+    ["Busybox", "repository name (library/Busybox) must be lowercase"],
     ["a b", "invalid reference format"],
     [":1", "invalid reference format"],
   ])("refuses %s: %s", (name, why) => {

@@ -12,20 +12,11 @@ const reference = new RegExp(
 export function withDefaultTag(name: string): string {
   const match = reference.exec(name);
   if (match === null) {
-    const why = /[A-Z]/.test(
-      name
-        .replace(/[:@].*$/, "")
-        .split("/")
-        .slice(1)
-        .join("/") ||
-        name.split(":")[0] ||
-        "",
-    )
-      ? "repository name must be lowercase"
-      : "invalid reference format";
+    const path = qualifiedName(name).replace(/^[^/]*\/|:[^/]*$/g, "");
+    const why = /[A-Z]/.test(path) ? `: repository name (${path}) must be lowercase` : "";
     throw new KubeletCoreError(
       "INVALID_IMAGE_NAME",
-      `Failed to apply default image tag ${JSON.stringify(name)}: couldn't parse image name ${JSON.stringify(name)}: ${why === "invalid reference format" ? why : `invalid reference format: ${why}`}`,
+      `Failed to apply default image tag ${JSON.stringify(name)}: couldn't parse image name ${JSON.stringify(name)}: invalid reference format${why}`,
     );
   }
   return match[1] === undefined && match[2] === undefined ? `${name}:latest` : name;

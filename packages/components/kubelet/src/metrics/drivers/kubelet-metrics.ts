@@ -185,7 +185,8 @@ export class KubeletMetrics {
           const usage = await shared();
           this.reset();
           for (const { claim, [field]: amount } of usage)
-            if (amount !== undefined) this.set({ namespace: claim.namespace, persistentvolumeclaim: claim.name }, amount);
+            if (claim !== undefined && amount !== undefined)
+              this.set({ namespace: claim.namespace, persistentvolumeclaim: claim.name }, amount);
         },
       });
     }

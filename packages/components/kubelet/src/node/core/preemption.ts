@@ -5,7 +5,11 @@ import { isCriticalPod } from "../../pods/core/identity.js";
 import type { PodVerdict } from "../../pods/core/status.js";
 import { type AdmitInput, resourceShortage } from "./admit.js";
 
-export const preempted: PodVerdict = { reason: "Preempting", message: "Preempted in order to admit critical pod", isDisruption: true };
+export const preempted: PodVerdict = {
+  reason: "Preempting",
+  message: "Preempted in order to admit critical pod",
+  disruption: "Pod was preempted by Kubelet to accommodate a critical pod.",
+};
 
 const classes = ["Guaranteed", "Burstable", "BestEffort"];
 

@@ -2,7 +2,7 @@
 import { defined } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { restartingAllContainers } from "./container-status.js";
-import { isRestartableInit } from "./containers.js";
+import { isRestartableInit, restartsPodAfterExit } from "./containers.js";
 import { isTerminalPhase, type PodPhase } from "./phase.js";
 import type { ResizeState } from "./resize.js";
 
@@ -45,16 +45,16 @@ function resizeCondition(resize: ResizeState): Condition {
 export function podConditions(input: ConditionsInput): corev1.PodCondition[] {
   const containersReady = containersReadyCondition(input);
   const wanted: Condition[] = [
+    ...(input.resize === undefined ? [] : [resizeCondition(input.resize)]),
+    ...(input.disruption === undefined
+      ? []
+      : [{ type: "DisruptionTarget", status: "True", reason: "TerminationByKubelet", message: input.disruption } as const]),
     { type: "PodReadyToStartContainers", status: input.sandboxReady ? "True" : "False" },
     initializedCondition(input),
     readyCondition(input, containersReady),
     containersReady,
     { type: "PodScheduled", status: "True" },
     ...restartingConditions(input),
-    ...(input.resize === undefined ? [] : [resizeCondition(input.resize)]),
-    ...(input.disruption === undefined
-      ? []
-      : [{ type: "DisruptionTarget", status: "True", reason: "TerminationByKubelet", message: input.disruption } as const]),
   ];
   return wanted.map((condition) => {
     const before = input.current.find((candidate) => candidate.type === condition.type);
@@ -62,7 +62,7 @@ export function podConditions(input: ConditionsInput): corev1.PodCondition[] {
       before?.status === condition.status && before.lastTransitionTime !== undefined && before.lastTransitionTime !== null
         ? before.lastTransitionTime
         : input.now;
-    const generation = input.pod.metadata?.generation;
+    const generation = condition.type === "AllContainersRestarting" ? undefined : input.pod.metadata?.generation;
     return {
       type: condition.type,
       status: condition.status,
@@ -74,13 +74,19 @@ export function podConditions(input: ConditionsInput): corev1.PodCondition[] {
 }
 
 /** Only of pods with a rule that restarts all containers. */
-function restartingConditions({ pod, phase, statuses }: ConditionsInput): Condition[] {
-  const rules = [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])].flatMap((one) => one.restartPolicyRules ?? []);
+function restartingConditions({ pod, phase, initStatuses, statuses }: ConditionsInput): Condition[] {
+  const containers = [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])];
+  const rules = containers.flatMap((one) => one.restartPolicyRules ?? []);
   if (!rules.some(({ action }) => action === "RestartAllContainers")) return [];
   const type = "AllContainersRestarting";
   if (isTerminalPhase(phase)) return [{ type, status: "False", reason: phase === "Failed" ? "PodFailed" : "PodCompleted" }];
   const message = "container exited with restart policy rule";
-  const isRestarting = statuses.some(({ state }) => state?.waiting?.reason === restartingAllContainers);
+  const isRestarting = containers.some((container) => {
+    const { waiting, terminated } = [...initStatuses, ...statuses].find(({ name }) => name === container.name)?.state ?? {};
+    return terminated === undefined
+      ? waiting?.reason === restartingAllContainers.reason
+      : restartsPodAfterExit(container, terminated.exitCode);
+  });
   return [isRestarting ? { type, status: "True", reason: "RestartAllContainersStarted", message } : { type, status: "False" }];
 }
 

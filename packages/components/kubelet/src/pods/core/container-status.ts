@@ -19,7 +19,10 @@ export interface WaitingReason {
 }
 
 /** The reason of containers that exited or were stopped because all containers of the pod restart. */
-export const restartingAllContainers = "RestartingAllContainers";
+export const restartingAllContainers = {
+  reason: "RestartingAllContainers",
+  message: "The container is removed because RestartAllContainers in place",
+};
 
 export interface ContainerStatusInput {
   readonly pod: corev1.Pod;
@@ -31,10 +34,6 @@ export interface ContainerStatusInput {
   readonly previous: readonly corev1.ContainerStatus[];
   /** Waiting reason of containers nothing is known of yet. */
   readonly defaultWaiting: WaitingReason;
-  /** The pod is past running: nothing will start again. */
-  readonly ended: boolean;
-  /** The pod came as far as this container: if nothing of it is left, it is lost and not merely never started. */
-  readonly reached: boolean;
   readonly applied: AppliedResources;
   readonly hasRecursiveReadOnly: boolean;
 }
@@ -51,9 +50,9 @@ export function containerStatus(role: ContainerRole, container: corev1.Container
   else if (role !== "ephemeral") status.started = hasStarted(container, latest, input);
   status.ready = isReady(role, container, latest, status, input);
   if ((container.volumeMounts ?? []).length > 0) status.volumeMounts = mountStatuses(container, input.hasRecursiveReadOnly);
-  const resources = input.applied.get(container.name) ?? container.resources;
+  const resources = input.applied.get(container.name) ?? container.resources ?? {};
   // Only of a container that was created. An empty one counts too: by that upstream's api-server knows a node that can resize.
-  if (resources !== undefined && status.containerID !== undefined && role !== "ephemeral") {
+  if (status.containerID !== undefined) {
     status.resources = resources;
     if (resources.requests !== undefined) status.allocatedResources = resources.requests;
   }
@@ -80,6 +79,9 @@ function seen(
 ): corev1.ContainerStatus {
   // If the container will start again, the last start error is its waiting reason.
   const told = input.waiting.get(container.name);
+  if (told === restartingAllContainers) {
+    return { ...unseen(container, undefined, input), lastState: { terminated: vanished(told) }, restartCount: latest.restartCount + 1 };
+  }
   const waiting = told?.isCertain === true || shouldStart(input.pod, container, latest) ? told : undefined;
   const status: corev1.ContainerStatus = {
     name: container.name,
@@ -94,7 +96,7 @@ function seen(
   if (latest.user !== undefined) status.user = { linux: latest.user };
   const ended = latest.state === "exited" || latest.state === "unknown" ? terminated(latest, input.runtimeName) : undefined;
   if (latest.state === "running") status.state = { running: { startedAt: formatTime(latest.startedAtMs) } };
-  else if (waiting !== undefined && !input.ended) {
+  else if (waiting !== undefined) {
     status.state = { waiting: { reason: waiting.reason, ...(waiting.message === "" ? {} : { message: waiting.message }) } };
     if (ended !== undefined) status.lastState = { terminated: ended };
     return status;
@@ -116,7 +118,8 @@ function unseen(
   previous: corev1.ContainerStatus | undefined,
   input: ContainerStatusInput,
 ): corev1.ContainerStatus {
-  const waiting = input.waiting.get(container.name) ?? input.defaultWaiting;
+  const isDeleted = input.pod.metadata?.deletionTimestamp !== undefined;
+  const waiting = (isDeleted ? undefined : input.waiting.get(container.name)) ?? input.defaultWaiting;
   const status: corev1.ContainerStatus = {
     name: container.name,
     state: { waiting: { reason: waiting.reason, ...(waiting.message === "" ? {} : { message: waiting.message }) } },
@@ -133,39 +136,36 @@ function unseen(
     if (previous.lastState !== undefined) status.lastState = previous.lastState;
     return status;
   }
-  if (previous?.state?.running === undefined && !(input.ended && input.reached)) {
+  if (previous?.state?.running === undefined) {
     if (previous?.lastState !== undefined) status.lastState = previous.lastState;
     // Its restart is still to come.
     if (previous?.state?.waiting !== undefined && previous.containerID !== undefined) status.containerID = previous.containerID;
     return status;
   }
-  const lost = {
-    reason: "ContainerStatusUnknown",
-    message: `The container could not be located when the pod was ${input.ended ? "terminated" : "deleted.  The container used to be Running"}`,
-    exitCode: 137,
-    startedAt: null as never,
-    finishedAt: null as never,
-    ...(previous?.containerID === undefined ? {} : { containerID: previous.containerID }),
-  };
-  if (input.ended) status.state = { terminated: lost };
-  else {
-    status.lastState = { terminated: lost };
-    status.restartCount += 1;
-  }
+  status.lastState = { terminated: vanished(notLocated("deleted.  The container used to be Running")) };
+  if (!isDeleted) status.restartCount += 1;
   return status;
 }
 
+const notLocated = (when: string): WaitingReason => ({
+  reason: "ContainerStatusUnknown",
+  message: `The container could not be located when the pod was ${when}`,
+});
+
+const vanished = (why: WaitingReason): corev1.ContainerStateTerminated => ({
+  ...why,
+  exitCode: 137,
+  startedAt: null as never,
+  finishedAt: null as never,
+});
+
+/** A container that a finished pod had come to has terminated, whether or not it ever ran. */
+export function asTerminated(status: corev1.ContainerStatus): corev1.ContainerStatus {
+  return status.state?.terminated === undefined ? { ...status, state: { terminated: vanished(notLocated("terminated")) } } : status;
+}
+
 function terminated(record: ContainerRecord, runtimeName: string): corev1.ContainerStateTerminated {
-  if (record.state === "unknown") {
-    return {
-      exitCode: 137,
-      reason: "ContainerStatusUnknown",
-      message: "The container could not be located when the pod was terminated",
-      startedAt: null as never,
-      finishedAt: null as never,
-      containerID: formatContainerID(runtimeName, record.id),
-    };
-  }
+  if (record.state === "unknown") return { ...vanished(notLocated("terminated")), containerID: formatContainerID(runtimeName, record.id) };
   return {
     exitCode: record.exitCode,
     reason: record.reason !== "" ? record.reason : record.exitCode === 0 ? "Completed" : "Error",

@@ -1,6 +1,5 @@
 // Phase of a pod from its container statuses. Upstream: getPhase in kubelet_pods.go.
 import type { corev1 } from "@lenj/proto/k8s";
-import { restartingAllContainers } from "./container-status.js";
 import { isRestartableInit, restartsAfterExit } from "./containers.js";
 
 export type PodPhase = "Pending" | "Running" | "Succeeded" | "Failed" | "Unknown";
@@ -21,7 +20,7 @@ export function podPhase(
   const count = countContainers(pod, statuses);
   if (init.pending > 0 && !(ending && count.unknown === 0 && count.running === 0 && count.stopped > 0 && count.waiting === 0))
     return "Pending";
-  if (count.waiting > 0 && !ending) return "Pending";
+  if (count.waiting > 0) return "Pending";
   if (count.running > 0 && count.unknown === 0) return "Running";
   if (count.running === 0 && count.stopped > 0 && count.unknown === 0) {
     if (ending) return count.stopped === count.succeeded ? "Succeeded" : "Failed";
@@ -53,8 +52,7 @@ function countInit(pod: corev1.Pod, statuses: readonly corev1.ContainerStatus[])
 }
 
 /** The runtime has nothing of a container that ran. */
-const isLost = (status: corev1.ContainerStatus | undefined): boolean =>
-  status?.lastState?.terminated?.reason === "ContainerStatusUnknown" && status.state?.waiting?.reason !== restartingAllContainers;
+const isLost = (status: corev1.ContainerStatus | undefined): boolean => status?.lastState?.terminated?.reason === "ContainerStatusUnknown";
 
 interface Counts {
   unknown: number;

@@ -30,8 +30,9 @@ export function planContainer(draft: PlanDraft, role: ContainerRole, container: 
   }
   const isWanted = fault.reason === "changed" || fault.reason === "resize";
   const restart = isWanted || restartsAfterKill(pod, container);
-  const because =
-    role === "sidecar" ? fault.because.replace("Container", "Init container") : `${fault.because}${restart ? ", will be restarted" : ""}`;
+  const isSidecar = role === "sidecar" && fault.reason !== "resize";
+  const sequel = restart && role === "app" && fault.reason !== "resize" ? ", will be restarted" : "";
+  const because = `${isSidecar ? "Init container" : "Container"} ${container.name} ${fault.because}${sequel}`;
   draft.kill.push({ containerID: latest.id, name: container.name, reason: fault.reason, because });
   if (restart) draft.wantStart(role, container, because);
 }
@@ -41,12 +42,10 @@ function faultOf(
   container: corev1.Container,
   running: ContainerRecord,
 ): Pick<KillStep, "reason" | "because"> | undefined {
-  if (!isMadeFrom(running.hash, container)) return { reason: "changed", because: `Container ${container.name} definition changed` };
-  if (input.findings.liveness(running.id) === "failure")
-    return { reason: "liveness", because: `Container ${container.name} failed liveness probe` };
-  if (input.findings.startup(running.id) === "failure")
-    return { reason: "startup", because: `Container ${container.name} failed startup probe` };
+  if (!isMadeFrom(running.hash, container)) return { reason: "changed", because: "definition changed" };
+  if (input.findings.liveness(running.id) === "failure") return { reason: "liveness", because: "failed liveness probe" };
+  if (input.findings.startup(running.id) === "failure") return { reason: "startup", because: "failed startup probe" };
   if (input.applied !== undefined && restartsToResize(container, input.applied, input.pod))
-    return { reason: "resize", because: `Container ${container.name} resize requires restart` };
+    return { reason: "resize", because: "resize requires restart" };
   return undefined;
 }

@@ -39,11 +39,10 @@ export interface KillStep {
   readonly reason: "changed" | "resize" | "liveness" | "startup" | "unknown";
 }
 
-/** The container whose exit restarts all containers of the pod, and the time of that exit. */
+/** The container whose exit restarts all containers of the pod. */
 export interface ResetStep {
   readonly name: string;
   readonly because: string;
-  readonly exitedAtMs: number;
 }
 
 /** A start that has to wait for its back-off. */

@@ -147,7 +147,7 @@ describe("planPod: restarts", () => {
     ]);
   });
 
-  it("begins anew with the whole pod where a rule wants that, after the same wait as for one container", () => {
+  it("begins anew with the whole pod where a rule wants that, without a back-off", () => {
     const restartPolicyRules: corev1.ContainerRestartRule[] = [
       { action: "RestartAllContainers", exitCodes: { operator: "In", values: [42] } },
     ];
@@ -157,12 +157,11 @@ describe("planPod: restarts", () => {
       containers: [container("app", { restartPolicy: "Never", restartPolicyRules }), container("b")],
     });
     const ended = (exitCode: number): PodRuntimeState => runtimeState(up, [exited("app", exitCode), record("b"), exited("init", 0)]);
-    expect(plan(wanted, ended(42)).reset).toMatchObject({ name: "app", exitedAtMs: 2_000 });
+    expect(plan(wanted, ended(42)).reset).toMatchObject({ name: "app" });
     expect(plan(wanted, ended(1)).reset).toBeUndefined();
     const backoff = new Backoff();
     backoff.next(backoffKey(wanted, wanted.spec?.containers[0] as corev1.Container), 0, 0);
-    const held = plan(wanted, ended(42), {}, backoff);
-    expect([held.reset, started(held), held.heldBack.map(({ name }) => name)]).toEqual([undefined, [], ["app"]]);
+    expect(plan(wanted, ended(42), {}, backoff).reset).toMatchObject({ name: "app" });
   });
 
   it("makes containers wait that are killed for a failed probe, as if they had ended by themselves", () => {

@@ -5,13 +5,14 @@
 // P1. Containers start only in a ready sandbox; a lost sandbox is rebuilt only if something is left to run in it.
 // P2. An init container starts only after all before it have finished, or, being sidecars, have started.
 // P3. No container starts earlier than its back-off allows, whether it ended by itself or was killed for a failed probe.
+//     A restart of all containers has no back-off.
 // P4. When nothing runs and nothing is to be started, the whole pod is stopped: sidecars do not outlive the containers.
 // Source: kuberuntime computePodActions, KEP-753.
 import type { corev1 } from "@lenj/proto/k8s";
 import { latestContainer, type PodRuntimeState, type SandboxRecord } from "../../cri/core/runtime-state.js";
 import { isRestartableInit, restartsOnFailure, restartsPodAfterExit, shouldStart } from "./containers.js";
 import { planContainer } from "./plan-container.js";
-import { backoffKey, PlanDraft, type PlanInput, type PodPlan, type ResetStep } from "./plan-draft.js";
+import { PlanDraft, type PlanInput, type PodPlan, type ResetStep } from "./plan-draft.js";
 import { planInitContainers } from "./plan-init.js";
 
 export function planPod(input: PlanInput): PodPlan {
@@ -43,15 +44,13 @@ export function planPod(input: PlanInput): PodPlan {
   return draft.finish();
 }
 
-// P3 holds for it, too: until the wait is over the container is held back like any other.
-function planReset({ pod, runtime, backoff, nowMs }: PlanInput, sandbox: SandboxRecord): ResetStep | undefined {
+function planReset({ pod, runtime }: PlanInput, sandbox: SandboxRecord): ResetStep | undefined {
   if (pod.metadata?.deletionTimestamp !== undefined) return undefined;
   for (const container of [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])]) {
     const latest = latestContainer(runtime, container.name);
     if (latest?.state !== "exited" || latest.sandboxID !== sandbox.id || !restartsPodAfterExit(container, latest.exitCode)) continue;
-    if (backoff.blockedUntilMs(backoffKey(pod, container), latest.finishedAtMs, nowMs) !== undefined) continue;
     const because = `Container ${container.name} exited with ${latest.exitCode}, all containers will be restarted`;
-    return { name: container.name, because, exitedAtMs: latest.finishedAtMs };
+    return { name: container.name, because };
   }
   return undefined;
 }

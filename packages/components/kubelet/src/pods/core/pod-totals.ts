@@ -29,6 +29,6 @@ export function podResources(pod: corev1.Pod, phase: PodPhase): Pick<corev1.PodS
   };
   return {
     ...(Object.keys(requests).length > 0 && { allocatedResources: requests }),
-    ...(Object.keys(resources).length > 0 && { resources }),
+    resources,
   };
 }

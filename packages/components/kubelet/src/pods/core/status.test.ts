@@ -39,8 +39,11 @@ describe("a pod that stopped before it was initialised", () => {
   });
 
   it("calls lost what is missing of one that had been initialised", () => {
-    const status = statusOf(wanted, up(exited("second", 0), exited("first", 0)), { stage: "stopped" });
-    expect(status.containerStatuses?.[0]?.state?.terminated?.reason).toBe("ContainerStatusUnknown");
+    const runtime = up(exited("second", 0), exited("first", 0));
+    const stateAfter = (statusAtStop: corev1.PodStatus) =>
+      statusOf(wanted, runtime, { stage: "stopped", statusAtStop }).containerStatuses?.[0]?.state;
+    expect(stateAfter(statusOf(wanted, runtime))?.terminated?.reason).toBe("ContainerStatusUnknown");
+    expect(stateAfter(statusOf(wanted, up(record("second"), exited("first", 0))))?.waiting?.reason).toBe("PodInitializing");
   });
 
   it("goes on while a rule restarts an init container that ended with this code", () => {
@@ -296,7 +299,7 @@ describe("as upstream reports it", () => {
   );
 
   it("withholds an eviction until the containers have stopped", () => {
-    const verdict = { reason: "Evicted", message: "low", isDisruption: true };
+    const verdict = { reason: "Evicted", message: "low", disruption: "low" };
     const outcome = (status: corev1.PodStatus): unknown[] => [status.phase, status.reason, condition(status, "DisruptionTarget")?.status];
     expect(outcome(statusOf(pod({}), up(record("app")), { stage: "stopping", verdict }))).toEqual(["Running", undefined, undefined]);
     expect(outcome(statusOf(pod({}), up(exited("app", 137)), { stage: "stopped", verdict }))).toEqual(["Failed", "Evicted", "True"]);

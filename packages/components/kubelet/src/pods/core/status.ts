@@ -9,7 +9,7 @@ import type { corev1 } from "@lenj/proto/k8s";
 import { qosClass } from "../../cgroups/core/pod-resources.js";
 import type { PodRuntimeState } from "../../cri/core/runtime-state.js";
 import { podConditions } from "./conditions.js";
-import { type ContainerStatusInput, containerStatus, type WaitingReason } from "./container-status.js";
+import { asTerminated, type ContainerStatusInput, containerStatus, type WaitingReason } from "./container-status.js";
 import { isRestartableInit } from "./containers.js";
 import { inOrderOfNode } from "./network/address-order.js";
 import { isTerminalPhase, type PodPhase, podPhase } from "./phase.js";
@@ -20,8 +20,8 @@ import { type AppliedResources, type ResizeState, withApplied } from "./resize.j
 export interface PodVerdict {
   readonly reason: string;
   readonly message: string;
-  /** The node ends the pod for its own sake: its DisruptionTarget condition says so. */
-  readonly isDisruption?: boolean;
+  /** The node ends the pod for its own sake: the message of its DisruptionTarget condition. */
+  readonly disruption?: string;
 }
 
 export interface PodStatusInput {
@@ -38,6 +38,8 @@ export interface PodStatusInput {
   /** `stopping` while the pod terminates; `stopped` once no container is running. */
   readonly stage: "running" | "stopping" | "stopped";
   readonly verdict?: PodVerdict | undefined;
+  /** The status when the pod began to terminate; absent: `previous`. */
+  readonly statusAtStop?: corev1.PodStatus | undefined;
   /** What the containers run with; absent: as the pod says. */
   readonly applied?: AppliedResources;
   readonly resize?: ResizeState | undefined;
@@ -49,7 +51,6 @@ export function podStatus(input: PodStatusInput): corev1.PodStatus {
   const { pod, previous } = input;
   const inits = pod.spec?.initContainers ?? [];
   const defaultWaiting = { reason: inits.length > 0 ? "PodInitializing" : "ContainerCreating", message: "" };
-  const ended = input.stage === "stopped" || isTerminalPhase(previous.phase);
   const base = {
     pod,
     runtime: input.runtime,
@@ -57,32 +58,32 @@ export function podStatus(input: PodStatusInput): corev1.PodStatus {
     findings: input.findings,
     waiting: input.waiting,
     defaultWaiting,
-    ended,
     applied: input.applied ?? new Map(),
     hasRecursiveReadOnly: input.hasRecursiveReadOnly === true,
   };
-  const reached = reachedContainers(input);
   const initStatuses = inits.map((container) =>
     containerStatus(isRestartableInit(container) ? "sidecar" : "init", container, {
       ...base,
-      reached: reached.has(container.name),
       previous: previous.initContainerStatuses ?? [],
     }),
   );
   const statuses = (pod.spec?.containers ?? []).map((container) =>
-    containerStatus("app", container, { ...base, reached: reached.has(container.name), previous: previous.containerStatuses ?? [] }),
+    containerStatus("app", container, { ...base, previous: previous.containerStatuses ?? [] }),
   );
   const ephemeral = (pod.spec?.ephemeralContainers ?? []).map((container) =>
     containerStatus("ephemeral", container as unknown as corev1.Container, {
       ...base,
-      reached: true,
       previous: previous.ephemeralContainerStatuses ?? [],
     }),
   );
 
   const terminalBefore = isTerminalPhase(previous.phase);
-  const computed = input.verdict !== undefined ? "Failed" : podPhase(pod, initStatuses, statuses, input.stage === "stopped");
-  const phase = reportedPhase(input, terminalBefore ? (previous.phase as PodPhase) : computed);
+  const isStopped = input.stage === "stopped";
+  const ownPhase = input.verdict !== undefined ? "Failed" : podPhase(pod, initStatuses, statuses, isStopped);
+  const computed = terminalBefore ? (previous.phase as PodPhase) : ownPhase;
+  const phase = reportedPhase(input, computed);
+  const reached = isStopped || terminalBefore ? reachedContainers(pod, input.statusAtStop ?? previous, initStatuses) : undefined;
+  const final = (status: corev1.ContainerStatus): corev1.ContainerStatus => (reached?.has(status.name) ? asTerminated(status) : status);
   const now = formatTime(input.nowMs);
   const sandbox = input.runtime.sandboxes[0];
   const ips =
@@ -101,21 +102,22 @@ export function podStatus(input: PodStatusInput): corev1.PodStatus {
     phase,
     conditions: podConditions({
       pod,
-      phase,
+      // A pod that stopped before it ran keeps the conditions of a pending one. One past its deadline is unready while it still runs.
+      phase: isStopped || input.verdict?.reason === "DeadlineExceeded" ? computed : phase,
       initStatuses,
       statuses,
       current: previous.conditions ?? [],
       sandboxReady: sandbox?.ready === true,
       now,
       resize: input.resize,
-      disruption: outcome?.isDisruption === true ? outcome.message : undefined,
+      disruption: outcome?.disruption,
     }),
     ...(verdict === undefined ? {} : { reason: verdict.reason, message: verdict.message }),
     ...(input.hostIPs[0] === undefined ? {} : { hostIP: input.hostIPs[0], hostIPs: input.hostIPs.map((ip) => ({ ip })) }),
     ...(podIPs[0] === undefined ? {} : { podIP: podIPs[0], podIPs: podIPs.map((ip) => ({ ip })) }),
     startTime: previous.startTime ?? now,
-    ...(inits.length > 0 ? { initContainerStatuses: initStatuses } : {}),
-    containerStatuses: byName(statuses),
+    ...(inits.length > 0 ? { initContainerStatuses: initStatuses.map(final) } : {}),
+    containerStatuses: byName(statuses.map(final)),
     ...(ephemeral.length > 0 ? { ephemeralContainerStatuses: byName(ephemeral) } : {}),
     qosClass: previous.qosClass ?? qosClass(pod),
     ...podResources(withApplied(pod, base.applied), phase),
@@ -129,27 +131,16 @@ const byName = (statuses: readonly corev1.ContainerStatus[]): corev1.ContainerSt
  * Names of the containers that the pod came to: all of them once it was initialised, else the init containers up to the last
  * that shows a trace of having run, and at least the first. Upstream: hasPodInitialized, initializedContainers.
  */
-function reachedContainers({ pod, runtime, previous }: PodStatusInput): Set<string> {
-  const inits = pod.spec?.initContainers ?? [];
-  const containers = pod.spec?.containers ?? [];
-  const before = [...(previous.initContainerStatuses ?? []), ...(previous.containerStatuses ?? [])];
-  const hasTrace = ({ name }: corev1.Container): boolean => {
-    const status = before.find((candidate) => candidate.name === name);
-    return (
-      runtime.containers.some((record) => record.name === name) ||
-      status?.lastState?.terminated !== undefined ||
-      status?.state?.running !== undefined ||
-      status?.state?.terminated !== undefined
-    );
-  };
-  const last = inits.at(-1);
-  const initialised =
-    last === undefined ||
-    containers.some(hasTrace) ||
-    runtime.containers.some((record) => record.name === last.name && record.state === "exited" && record.exitCode === 0) ||
-    before.some((status) => status.name === last.name && status.state?.terminated?.exitCode === 0);
-  const reachedInits = inits.slice(0, Math.max(inits.findLastIndex(hasTrace), 0) + 1);
-  return new Set([...reachedInits, ...(initialised ? [...inits, ...containers] : [])].map((container) => container.name));
+function reachedContainers({ spec }: corev1.Pod, before: corev1.PodStatus, initStatuses: readonly corev1.ContainerStatus[]): Set<string> {
+  const hasTrace = ({ state, lastState }: corev1.ContainerStatus): boolean =>
+    (lastState?.terminated ?? state?.terminated ?? state?.running) !== undefined;
+  const [lastInit, last] = [spec?.initContainers?.at(-1), before.initContainerStatuses?.at(-1)];
+  const isInitialised =
+    lastInit === undefined ||
+    before.containerStatuses?.some(hasTrace) ||
+    (isRestartableInit(lastInit) ? last?.started : last?.state?.terminated?.exitCode === 0);
+  const inits = initStatuses.slice(0, Math.max(initStatuses.findLastIndex(hasTrace), 0) + 1);
+  return new Set([...inits, ...(isInitialised ? (spec?.containers ?? []) : [])].map(({ name }) => name));
 }
 
 // A pod is not done before all its containers are, sidecars too, and one that stopped is done whatever it had reached.

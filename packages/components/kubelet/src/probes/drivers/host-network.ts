@@ -1,8 +1,8 @@
 // The sockets of probes and hooks.
 import { once } from "node:events";
 import { type RequestOptions, request as requestHTTP } from "node:http";
-import { request as requestHTTPS } from "node:https";
-import { connect } from "node:net";
+import { connect, isIP } from "node:net";
+import { connect as connectTLS, type TLSSocket } from "node:tls";
 import { readStart, responseTo, SystemClock } from "@lenj/base";
 import { bodyBytesMax } from "../http-get.js";
 import type { ProbeNetwork, ProbeReply, ProbeRequest } from "../prober.js";
@@ -17,10 +17,21 @@ export const hostNetwork: ProbeNetwork = {
   probeGRPC: async (...call) => (await import("./grpc-handler.js")).probeGRPC(...call),
 };
 
-async function get({ protocol, headers, ...target }: ProbeRequest): Promise<ProbeReply> {
-  const options: RequestOptions = { ...target, headers: headers.flat(), agent: false, insecureHTTPParser: true };
-  // Probes do not verify certificates: a pod's certificate is its own affair.
-  const response = await responseTo(protocol === "https:" ? requestHTTPS({ ...options, rejectUnauthorized: false }) : requestHTTP(options));
+/** Probes do not verify certificates. A handshake that fails before the request is written has OpenSSL's reason as its code. */
+async function handshake({ host, port, signal }: ProbeRequest): Promise<TLSSocket> {
+  const socket = connectTLS({ host, port, rejectUnauthorized: false, ...(isIP(host) === 0 && { servername: host }) });
+  await once(socket, "secureConnect", { signal }).catch((error: unknown) => {
+    socket.destroy();
+    throw error;
+  });
+  return socket;
+}
+
+async function get(request: ProbeRequest): Promise<ProbeReply> {
+  const { protocol, headers, ...target } = request;
+  const socket = protocol === "https:" ? await handshake(request) : undefined;
+  const connection: RequestOptions = socket === undefined ? { agent: false } : { createConnection: () => socket };
+  const response = await responseTo(requestHTTP({ ...target, ...connection, headers: headers.flat(), insecureHTTPParser: true }));
   const body = await readStart(response, bodyBytesMax - 1);
   return { code: response.statusCode ?? 0, body: body.toString("utf8", 0, bodyBytesMax), location: response.headers.location };
 }

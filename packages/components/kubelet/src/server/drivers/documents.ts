@@ -17,7 +17,7 @@ export interface DocumentPorts {
   readonly nodeUsage: () => Promise<NodeUsage>;
   /** Rejects if the runtime does not respond. */
   readonly podUsage: () => Promise<readonly PodUsage[]>;
-  readonly claimUsage: (pod: corev1.Pod) => Promise<readonly VolumeUsage[]>;
+  readonly volumeUsage: (pod: corev1.Pod) => Promise<readonly VolumeUsage[]>;
   readonly probeMetrics: () => readonly MetricFamily[];
   readonly configuration: () => unknown;
   /** Directory of the node's logs. */
@@ -51,9 +51,9 @@ const documents: Readonly<Record<string, Reply>> = {
       pods().filter((pod) => (runtimeOf(podUID(pod))?.containers ?? []).some(({ state }) => state === "running")),
     ),
   "/configz": ({ configuration }, response) => sendJSON(response, configuration()),
-  "/stats/summary": async ({ nodeUsage, podUsage, claimUsage, pods }, response) => {
+  "/stats/summary": async ({ nodeUsage, podUsage, volumeUsage, pods }, response) => {
     const known = new Map(pods().map((pod) => [podUID(pod), pod]));
-    const used = (await podUsage()).map(async (pod) => ({ ...pod, volumes: await claimUsage(known.get(pod.uid) ?? {}) }));
+    const used = (await podUsage()).map(async (pod) => ({ ...pod, volumes: await volumeUsage(known.get(pod.uid) ?? {}) }));
     sendJSON(response, summary(await nodeUsage(), await Promise.all(used)));
   },
   "/metrics/resource": async ({ nodeUsage, podUsage }, response) => {

@@ -98,6 +98,15 @@ it("summary() tells how full the claims of a pod are", () => {
   });
 });
 
+it("summary() counts emptyDirs, but no claims, as a pod's ephemeral storage", () => {
+  const used = (usedBytes: number) => ({ name: "v", atMs: 0, usedBytes });
+  const volumes = [used(1), { ...used(10), claim: { namespace: "shop", name: "data" } }];
+  const containers = pod.containers.map((container) => ({ ...container, rootfs: used(2), logs: used(4) }));
+  expect(summary(node, [{ ...pod, containers, volumes }])).toMatchObject({
+    pods: [{ "ephemeral-storage": { usedBytes: 7, capacityBytes: 100 } }],
+  });
+});
+
 it("gives the node and its system containers every figure that upstream's resource monitor reads", () => {
   const figures = { cpu: { usageNanoCores: expect.any(Number) }, memory: { rssBytes: expect.any(Number) } };
   expect(summary(node, [pod])).toMatchObject({ node: { ...figures, systemContainers: [{ name: "pods", ...figures }] } });

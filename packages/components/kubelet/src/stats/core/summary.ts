@@ -35,8 +35,15 @@ export function summary(node: NodeUsage, pods: readonly PodUsage[]): unknown {
       ...((pod.volumes ?? []).length > 0 && {
         volume: pod.volumes?.map(({ claim, ...usage }) => ({ ...fileSystem(usage), pvcRef: claim })),
       }),
+      "ephemeral-storage": fileSystem(ephemeralStorage(pod, node)),
     })),
   };
+}
+
+function ephemeralStorage({ containers, volumes = [] }: PodUsage, { fs, cpu: { atMs } }: NodeUsage): FileSystemUsage {
+  const parts = [...containers.flatMap(({ rootfs, logs }) => [rootfs, logs]), ...volumes.filter(({ claim }) => claim === undefined)];
+  const sum = (field: "usedBytes" | "inodesUsed"): number => parts.reduce((total, part) => total + (part?.[field] ?? 0), 0);
+  return { atMs, ...fs, usedBytes: sum("usedBytes"), inodesUsed: sum("inodesUsed") };
 }
 
 /** Clients read every figure of these without checking that it is present. */

@@ -73,11 +73,11 @@ export interface ContainerUsage {
   readonly limits: { readonly milliCPU: number; readonly memoryBytes: number };
 }
 
-/** A claim's volume as one pod has it. */
+/** A claim's volume as one pod has it, or an emptyDir on the node's disk. */
 export interface VolumeUsage extends FileSystemUsage {
   /** The pod's name for it. */
   readonly name: string;
-  readonly claim: { readonly namespace: string; readonly name: string };
+  readonly claim?: { readonly namespace: string; readonly name: string };
 }
 
 export interface PodUsage {

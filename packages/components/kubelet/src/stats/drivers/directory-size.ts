@@ -12,17 +12,14 @@ export class DirectorySizes {
   constructor(readonly clock: Clock) {}
 
   async bytes(directory: string): Promise<number> {
-    const known = this.#known.get(directory);
     const startedMs = this.clock.monotonicMs();
-    if (known !== undefined && startedMs < known.againMs) return known.bytes;
+    for (const [other, { againMs }] of this.#known) if (againMs <= startedMs) this.#known.delete(other);
+    const known = this.#known.get(directory);
+    if (known !== undefined) return known.bytes;
     const bytes = await sizeOf(directory, new Set());
     const endedMs = this.clock.monotonicMs();
     this.#known.set(directory, { bytes, againMs: endedMs + (endedMs - startedMs) / busyShare });
     return bytes;
-  }
-
-  keepOnly(directories: ReadonlySet<string>): void {
-    for (const directory of this.#known.keys()) if (!directories.has(directory)) this.#known.delete(directory);
   }
 }
 

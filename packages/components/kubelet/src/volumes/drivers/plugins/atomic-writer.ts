@@ -7,13 +7,14 @@
 // Source: pkg/volume/util/atomic_writer.go.
 // A dozen small calls for each file, mostly into memory: waking a thread for each would cost three times as much.
 
+import { randomInt } from "node:crypto";
 import {
   chmodSync,
   chownSync,
   existsSync,
+  lchownSync,
   lstatSync,
   mkdirSync,
-  mkdtempSync,
   readdirSync,
   readFileSync,
   readlinkSync,
@@ -46,21 +47,38 @@ export function shownIn(directory: string): string | undefined {
 export function writeAtomically(directory: string, payload: Payload, owner: Ownership = {}): boolean {
   const before = shownIn(directory);
   if (before !== undefined && isSame(join(directory, before), payload, owner)) return false;
-  const fresh = mkdtempSync(join(directory, `..${stamp()}.`));
-  chmodSync(fresh, 0o755);
+  const fresh = join(directory, `..${stamp()}.${randomInt(2 ** 32)}`);
+  mkdirSync(fresh);
   for (const [path, file] of payload) {
     const target = join(fresh, path);
     if (path.includes("/")) mkdirSync(dirname(target), { recursive: true, mode: 0o755 });
     writeFileSync(target, file.content, { mode: file.mode });
     setAccess(target, file, owner);
   }
+  setDirectoryAccess(fresh, owner);
   const staged = join(directory, "..data_tmp");
   removeFile(staged);
   symlinkSync(fresh.slice(directory.length + 1), staged);
   renameSync(staged, join(directory, dataLink));
   updateVisibleLinks(directory, payload);
   removeOthers(directory, fresh.slice(directory.length + 1));
+  for (const name of ["", ...readdirSync(directory)]) setGroup(join(directory, name), owner);
   return true;
+}
+
+function setDirectoryAccess(path: string, owner: Ownership): void {
+  chmodSync(path, 0o755);
+  setGroup(path, owner);
+  for (const entry of readdirSync(path, { withFileTypes: true }))
+    if (entry.isDirectory()) setDirectoryAccess(join(path, entry.name), owner);
+}
+
+/** Of a directory or link. A directory passes its group on. */
+function setGroup(path: string, { gid }: Ownership): void {
+  if (gid === undefined) return;
+  lchownSync(path, -1, gid);
+  const status = lstatSync(path);
+  if (status.isDirectory()) chmodSync(path, status.mode | 0o2000);
 }
 
 function setAccess(path: string, { mode, uid }: PayloadFile, owner: Ownership): void {

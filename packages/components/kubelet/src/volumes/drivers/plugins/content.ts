@@ -2,7 +2,7 @@
 //
 // Their content changes as a whole (atomic-writer.ts). Secrets and tokens are kept in memory and never reach the disk.
 import { existsSync } from "node:fs";
-import { mkdir, realpath } from "node:fs/promises";
+import { chmod, mkdir, realpath } from "node:fs/promises";
 import { podUID } from "../../../pods/core/identity.js";
 import { nestedMountPoints } from "../../core/nested-mounts.js";
 import { volumePayload } from "../../core/payload.js";
@@ -23,6 +23,8 @@ export function contentPlugin(from: ContentSources, memory?: MemoryDirectories):
       const payload = volumePayload(volume, await payloadSources(from, request));
       if (memory === undefined) await mkdir(directory, { recursive: true });
       const path = memory === undefined ? directory : await memory.ensure(podUID(facts.pod), directory);
+      // Upstream's is an emptyDir, in memory except for a ConfigMap.
+      if (shownIn(path) === undefined) await chmod(path, volume.configMap === undefined ? 0o1777 : 0o777);
       writeAtomically(path, payload, { gid: facts.pod.spec?.securityContext?.fsGroup });
       // What the content has is a place to mount on already.
       for (const point of nestedMountPoints(facts.pod, volume.name))
