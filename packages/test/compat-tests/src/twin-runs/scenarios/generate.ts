@@ -7,6 +7,8 @@ import * as clusterControllers from "./cluster-controllers.js";
 import * as customResources from "./custom-resources.js";
 import { Dice, type Family } from "./dice.js";
 import * as placement from "./placement.js";
+import * as podLifecycles from "./pod-lifecycles.js";
+import * as podSettings from "./pod-settings.js";
 import * as policies from "./policies.js";
 import * as requests from "./requests.js";
 import * as rules from "./rules.js";
@@ -25,6 +27,8 @@ const files = [
   clusterControllers,
   customResources,
   placement,
+  podLifecycles,
+  podSettings,
   policies,
   requests,
   rules,
