@@ -86,7 +86,7 @@ function flagsOf(document: Record<string, unknown>): Partial<SchedulerOptions> {
     throw new Error(`leaderElection.leaderElect must be true or false, got ${JSON.stringify(leaderElect)}`);
   const flagName = (field: string): string => `leaderElect${field[0]?.toUpperCase()}${field.slice(1)}`;
   return Object.fromEntries([
-    ...(kubeconfig === undefined ? [] : [["kubeconfig", String(kubeconfig)]]),
+    ...(kubeconfig ? [["kubeconfig", String(kubeconfig)]] : []),
     ...(leaderElect === undefined ? [] : [["leaderElect", leaderElect]]),
     ...lease.flatMap((field) => (election[field] === undefined ? [] : [[flagName(field), parseDuration(String(election[field]))]])),
     ...names.flatMap((field) => (election[field] === undefined ? [] : [[flagName(field), String(election[field])]])),

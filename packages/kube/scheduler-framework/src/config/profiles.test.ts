@@ -49,3 +49,11 @@ describe("parseConfiguration()", () => {
     expect(() => read(config)).toThrow(message);
   });
 });
+
+it("lets a single extension point overrule multiPoint wherever it stands, and weighs an enabled plugin 1 by default", () => {
+  const enabled = [{ name: "DefaultPreemption" }, { name: "TaintToleration" }];
+  const plugins = { postFilter: { disabled: [{ name: "DefaultPreemption" }] }, multiPoint: { enabled }, placementScore: {} };
+  const document = { apiVersion: "kubescheduler.config.k8s.io/v1", kind: "KubeSchedulerConfiguration", profiles: [{ plugins }] };
+  const [profile] = parseConfiguration(document, defaultPlugins).profiles;
+  expect([profile?.isPreempting, profile?.plugins.find(({ name }) => name === "TaintToleration")?.weight]).toEqual([false, 1]);
+});

@@ -42,7 +42,7 @@ const RESOURCES_FIT = "NodeResourcesFit";
 /** Always at work here, under upstream's names. */
 const fixed = new Set(["PrioritySort", "DefaultBinder"]);
 
-/** Which functions of a plugin belong to an extension point. Nobody has any at those without. */
+/** Which functions of a plugin belong to an extension point. Nobody has any at those without. Later points overrule earlier ones. */
 const points: Readonly<Record<string, readonly (keyof Plugin)[]>> = {
   multiPoint: ["preEnqueue", "preFilter", "filter", "preScore", "score", "prepare", "release"],
   preEnqueue: ["preEnqueue"],
@@ -57,6 +57,8 @@ const points: Readonly<Record<string, readonly (keyof Plugin)[]>> = {
   permit: [],
   bind: [],
   postBind: [],
+  placementGenerate: [],
+  placementScore: [],
 };
 
 interface PluginSet {
@@ -156,8 +158,9 @@ function parseProfile(value: unknown, path: string, available: readonly Plugin[]
   const { schedulerName = "default-scheduler", plugins = {} } = fields;
   const share = percentageOf(fields, "percentageOfNodesToScore", `${path}.`);
   if (typeof schedulerName !== "string" || schedulerName === "") throw new Error(`${path}.schedulerName: must be a name`);
-  const sets = Object.entries(fieldsOf(plugins, `${path}.plugins`, Object.keys(points))).map(
-    ([point, set]) => [point, fieldsOf(set, `${path}.plugins.${point}`, ["enabled", "disabled"]) as PluginSet] as const,
+  const given = fieldsOf(plugins, `${path}.plugins`, Object.keys(points));
+  const sets = Object.keys(points).map(
+    (point) => [point, fieldsOf(given[point] ?? {}, `${path}.plugins.${point}`, ["enabled", "disabled"]) as PluginSet] as const,
   );
   const known = new Set([...available.map(({ name }) => name), ...fixed, PREEMPTION, "*"]);
   const chosen = new Map(available.map((plugin) => [plugin.name, plugin]));
@@ -179,7 +182,7 @@ function parseProfile(value: unknown, path: string, available: readonly Plugin[]
       const restored = Object.fromEntries(
         (points[point] ?? []).flatMap((part) => (original[part] === undefined ? [] : [[part, original[part]]])),
       );
-      chosen.set(name, { ...current, ...restored, ...(weight !== undefined && weight > 0 && { weight }) });
+      chosen.set(name, { ...current, ...restored, ...((point === "score" || point === "multiPoint") && { weight: weight || 1 }) });
     }
   }
   return { schedulerName, plugins: [...chosen.values()], isPreempting, ...(share !== undefined && { percentageOfNodesToScore: share }) };
