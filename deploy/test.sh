@@ -253,7 +253,7 @@ mount_on() {
     "volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "volatile"}}],
     "containers": [{"name": "on-'"$1"'", "volumeMounts": [{"name": "data", "mountPath": "/data"}]}]}}'
 }
-is_refused() { kubectl events --for pod/on-node-2 | grep Multi-Attach; }
+is_refused() { kubectl events --for pod/on-node-2 | grep "Waiting for detach"; }
 expect "created" kubectl apply -f "$work/volatile.yaml"
 expect "created" mount_on node-1
 eventually "the first user of a volatile PVC" kubectl exec on-node-1 -- sh -c 'echo moved > /data/file'

@@ -49,7 +49,7 @@ it("lets the pods of one node share a volume, and moves it after the last has go
   await cluster.advance("10m");
   expect(await runningOn()).toEqual(["node-1"]);
   expect(await warnings()).toEqual([
-    expect.stringMatching(/^FailedAttachVolume: Multi-Attach error for volume "pvc-.*" Volume is already used by pod\(s\) a, b$/),
+    expect.stringMatching(/^FailedAttachVolume: Waiting for detach for volume "pvc-.*" Volume is already used by pod\(s\) a, b$/),
   ]);
   await remove("b");
   await cluster.advance("3s");

@@ -42,7 +42,7 @@ describeLab("volumes and nodes", () => {
       await lab.apply(`${claim("data")}\n---\n${pod("first", "data", "node-1")}`, "-n", namespace);
       await k("wait", "--for=condition=Ready", "pod/first", "--timeout=60s");
       await lab.apply(pod("second", "data", "node-2"), "-n", namespace);
-      await eventually("the event", async () => /Multi-Attach .* pod\(s\) first/.test(await k("get", "events")), 60_000);
+      await eventually("the event", async () => /Waiting for detach .* pod\(s\) first/.test(await k("get", "events")), 60_000);
       await k("exec", "first", "--", "sh", "-c", "echo last >> /data/names");
       await k("delete", "pod", "first");
       await k("wait", "--for=condition=Ready", "pod/second", "--timeout=60s");

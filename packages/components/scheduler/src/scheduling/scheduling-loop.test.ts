@@ -120,7 +120,10 @@ describe("scheduling loop", () => {
     await pass(100);
     expect(read("db")?.status?.nominatedNodeName).toBeUndefined();
     expect(read("db")?.status?.conditions).toMatchObject([
-      { reason: "SchedulerError", message: 'running PreBind plugin "VolumeBinding": binding volumes: provisioning failed for PVC "data"' },
+      {
+        reason: "SchedulerError",
+        message: 'running PreBind plugin "VolumeBinding": binding volumes: selectedNode annotation reset for PVC "data"',
+      },
     ]);
     await pass(1_000);
     expect(client.objects(resources.persistentVolumeClaims)[0]?.metadata?.annotations).toEqual({

@@ -20,12 +20,15 @@ export interface DeviceInUse {
 export interface ObservedDevicePod {
   readonly object: corev1.Pod;
   readonly devices: readonly DeviceInUse[];
+  /** An earlier reconcile has set a time for its eviction. */
+  readonly isWaiting: boolean;
   readonly nowMs: number;
 }
 
-export function planDeviceEviction({ object: pod, devices, nowMs }: ObservedDevicePod): Plan {
+export function planDeviceEviction({ object: pod, devices, isWaiting, nowMs }: ObservedDevicePod): Plan {
   const dueMs = Math.min(...devices.flatMap(({ taints, tolerations }) => taints.map((taint) => endOf(taint, tolerations, nowMs))));
-  if (dueMs === Number.POSITIVE_INFINITY) return {};
+  if (dueMs === Number.POSITIVE_INFINITY)
+    return isWaiting ? { events: [{ type: "Normal", reason: "DeviceTaintManagerEviction", message: "Cancelling deletion" }] } : {};
   if (dueMs > nowMs) return { requeueAfterMs: dueMs - nowMs };
   const because = "a device of its ResourceClaims has a taint that is not tolerated";
   const cause = { reason: "DeletionByDeviceTaintManager", message: "Device Taint manager: deleting due to NoExecute taint" };
@@ -65,6 +68,8 @@ export function createDeviceTaintEvictionController(context: ControllerContext):
       .filter(({ name }) => name === device)
       .flatMap(({ taints }) => taints ?? []);
   };
+  const waiting = new Set<string | undefined>();
+  pods.addHandler({ onDelete: ({ metadata }) => waiting.delete(metadata?.uid) });
   return defineController(context, {
     apiVersion: "v1",
     kind: "Pod",
@@ -92,8 +97,9 @@ export function createDeviceTaintEvictionController(context: ControllerContext):
         if (claim?.status?.reservedFor?.some((user) => user.uid === uid) !== true) return [];
         return resultsOf(claim).map((result) => ({ tolerations: result.tolerations ?? [], taints: taintsOf(result) }));
       });
-      return { object, devices, nowMs: context.clock.wallMs() };
+      return { object, devices, isWaiting: waiting.has(uid), nowMs: context.clock.wallMs() };
     },
     plan: planDeviceEviction,
+    onReconciled: ({ object }, { plan }) => waiting[plan.requeueAfterMs === undefined ? "delete" : "add"](object.metadata?.uid),
   });
 }

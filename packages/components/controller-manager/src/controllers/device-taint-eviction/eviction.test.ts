@@ -62,3 +62,19 @@ it("pods leave a device that is tainted, at once or when their toleration ends",
   expect(leaving()).toEqual(["at-once DeletionByDeviceTaintManager", "later DeletionByDeviceTaintManager"]);
   await close();
 });
+
+it("says that it cancels an eviction when the taint goes in time", async () => {
+  const slices = { ...group, resource: "resourceslices" };
+  const { client, pass, close } = await startTestCluster({ controllers: [createDeviceTaintEvictionController] });
+  await client.seed(slices, slice([{ key: "broken", effect: "NoExecute" }]));
+  await client.seed(
+    { ...group, resource: "resourceclaims" },
+    claim("a", [{ operator: "Exists", effect: "NoExecute", tolerationSeconds: 60 }]),
+  );
+  await client.seed(resources.pods, pod("a"));
+  await pass(1_000);
+  await client.delete(slices, { name: "n1-gpus" });
+  await pass(1_000);
+  expect(client.objects(resources.events)).toMatchObject([{ message: "Cancelling deletion" }]);
+  await close();
+});

@@ -51,7 +51,9 @@ export function createNodeTTLController(context: ControllerContext): Controller 
     component: "ttl-controller",
     resource: resources.nodes,
     watches: [
-      watch(nodes, itself, { predicate: (before, after) => before === undefined && after !== undefined }),
+      watch(nodes, itself, {
+        predicate: (_, after) => after !== undefined && after.metadata?.annotations?.[TTL_ANNOTATION] !== String(wantedFor(after)),
+      }),
       watch(nodes, onSize, { predicate: (before, after) => before === undefined || after === undefined, batchMs: 1_000 }),
     ],
     observe: (name) => {

@@ -1,5 +1,7 @@
+import { resources } from "@lenj/client";
+import { startTestCluster } from "../../testing/test-cluster.js";
 import { planTokenExpiry } from "../token-cleaner/controller.js";
-import { planNodeTTL, ttlSeconds } from "./controller.js";
+import { createNodeTTLController, planNodeTTL, ttlSeconds } from "./controller.js";
 
 describe("ttlSeconds()", () => {
   it.each([
@@ -30,4 +32,14 @@ describe("planTokenExpiry()", () => {
     expect(planTokenExpiry({ object: token("nonsense"), nowMs }).actions).toHaveLength(1);
     expect(planTokenExpiry({ object: { metadata: { name: "t" }, data: {} }, nowMs })).toEqual({});
   });
+});
+
+it("restores a node's annotation", async () => {
+  const { client, pass, close } = await startTestCluster({ controllers: [createNodeTTLController] });
+  await client.seed(resources.nodes, { metadata: { name: "n" } });
+  await pass(2_000);
+  await client.patch(resources.nodes, { name: "n" }, { type: "merge", body: { metadata: { annotations: null } } });
+  await pass(2_000);
+  expect(client.objects(resources.nodes)[0]?.metadata?.annotations).toEqual({ "node.alpha.kubernetes.io/ttl": "0" });
+  await close();
 });

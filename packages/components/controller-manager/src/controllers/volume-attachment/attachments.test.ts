@@ -27,11 +27,16 @@ async function start(driver: Partial<storagev1.CSIDriverSpec> = {}): Promise<Tes
       await client.seed<storagev1.CSIDriver>(resources.csiDrivers, { metadata: { name: "disk.example.com" }, spec: driver });
       await client.seed<corev1.PersistentVolume>(resources.persistentVolumes, {
         metadata: { name: "pv" },
-        spec: { accessModes: ["ReadWriteOnce"], csi: { driver: "disk.example.com", volumeHandle: "vol-1" } },
+        spec: {
+          accessModes: ["ReadWriteOnce"],
+          claimRef: { ...key("data"), uid: "data" },
+          csi: { driver: "disk.example.com", volumeHandle: "vol-1" },
+        },
       });
       await client.seed<corev1.PersistentVolumeClaim>(resources.persistentVolumeClaims, {
-        metadata: key("data"),
+        metadata: { ...key("data"), uid: "data" },
         spec: { volumeName: "pv" },
+        status: { phase: "Bound" },
       });
       await client.seed(resources.pods, pod("a", "n1"));
     },
@@ -158,6 +163,18 @@ it("attaches nothing to a node that does not ask for it", async () => {
   await cluster.client.seed(resources.pods, pod("b", "n2"));
   await cluster.client.delete(resources.pods, key("a"), { gracePeriodSeconds: 0 });
   await cluster.pass(20_000);
+  expect(attachments(cluster)).toEqual([]);
+  await cluster.close();
+});
+
+it("attaches no volume that is bound to another PVC", async () => {
+  const cluster = await start();
+  await cluster.client.patch(
+    resources.persistentVolumes,
+    { name: "pv" },
+    { type: "merge", body: { spec: { claimRef: { uid: "other" } } } },
+  );
+  await cluster.pass(1_000);
   expect(attachments(cluster)).toEqual([]);
   await cluster.close();
 });

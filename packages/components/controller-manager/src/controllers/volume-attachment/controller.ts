@@ -62,9 +62,11 @@ export function createVolumeAttachmentController(context: ControllerContext): Co
     for (const pod of podsOf(nodeName)) {
       if (isTerminated(pod)) continue;
       for (const claim of new Set(claimNamesOf(pod).map((one) => one.claim))) {
-        const name = claims.lister.get(pod.metadata?.namespace, claim)?.spec?.volumeName;
-        const volume = name ? volumes.lister.get(undefined, name) : undefined;
-        if (volume !== undefined && isAttachable(volume)) users.set(volume, [...(users.get(volume) ?? []), pod]);
+        const { metadata, spec, status } = claims.lister.get(pod.metadata?.namespace, claim) ?? {};
+        const volume = status?.phase === "Pending" ? undefined : volumes.lister.get(undefined, spec?.volumeName ?? "");
+        // A PVC can name any volume, also that of another PVC.
+        if (volume !== undefined && volume.spec?.claimRef?.uid === metadata?.uid && isAttachable(volume))
+          users.set(volume, [...(users.get(volume) ?? []), pod]);
       }
     }
     return users;

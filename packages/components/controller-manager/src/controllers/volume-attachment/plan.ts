@@ -161,8 +161,8 @@ function multiAttach(pod: corev1.Pod, volume: corev1.PersistentVolume, users: re
   const reason =
     users.length > 0
       ? `Volume is already used by pod(s) ${users.join(", ")}`
-      : "Volume is already exclusively attached to one node and can't be attached to another";
-  return about(pod, "Warning", "FailedAttachVolume", `Multi-Attach error for volume ${JSON.stringify(volume.metadata?.name)} ${reason}`);
+      : "Volume is already exclusively attached to one node, waiting on detach before it can be attached to another node";
+  return about(pod, "Warning", "FailedAttachVolume", `Waiting for detach for volume ${JSON.stringify(volume.metadata?.name)} ${reason}`);
 }
 
 const about = (object: corev1.Pod, type: PlannedEvent["type"], reason: string, message: string): PlannedEvent => ({

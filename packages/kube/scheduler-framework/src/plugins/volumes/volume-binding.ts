@@ -118,12 +118,13 @@ function bindingCheck(
   // The scheduler's own write has the version that it saw as a precondition, so any other version comes after that write.
   return (view) => {
     const now = view.claim(namespace, name);
-    if (now === undefined || now.metadata?.uid !== uid) return fail(`persistentvolumeclaim "${name}" not found`);
+    if (now === undefined || now.metadata?.uid !== uid)
+      return fail(`failed to check ${chosen ? "binding" : "provisioning pvc"}: persistentvolumeclaims "${namespace}/${name}" not found`);
     const volume = view.volume(chosen?.metadata?.name ?? now.spec?.volumeName ?? "");
     const volumeName = volume?.metadata?.name ?? "";
     if (chosen === undefined) {
       const isTakenBack = now.metadata?.resourceVersion !== resourceVersion && now.metadata?.annotations?.[selectedNode] !== node.name;
-      if (isTakenBack) fail(`provisioning failed for PVC "${name}"`);
+      if (isTakenBack) fail(`${now.metadata?.annotations ? "provisioning failed" : "selectedNode annotation reset"} for PVC "${name}"`);
     } else if (volume?.metadata?.resourceVersion !== chosen.metadata?.resourceVersion && !volume?.spec?.claimRef?.uid)
       fail(`ClaimRef got reset for pv "${chosen.metadata?.name ?? ""}"`);
     if (volume !== undefined && !isReachableFrom(volume, node))

@@ -37,7 +37,15 @@ export const services = family(
     );
     return [first(), ready, ...moves];
   },
-  [pod("a", { hostname: "h", subdomain: "a", containers: [{ ...container, ports: [{ name: "http", containerPort: 8080 }] }] }), pod("b")],
+  [
+    pod("a", {
+      nodeName: "$ns-a",
+      hostname: "h",
+      subdomain: "a",
+      containers: [{ ...container, ports: [{ name: "http", containerPort: 8080 }] }],
+    }),
+    pod("b", { nodeName: "$ns-a" }),
+  ],
 );
 
 export const garbage = family(2, (dice) => {
@@ -162,14 +170,14 @@ export const accounts = family(1, (dice) => {
   return [create(kinds.serviceAccount), ...moves];
 });
 
-/** Upstream starts 5 seconds after the deletion, and looks again 8 seconds after it has met a finalizer. So only the end is compared. */
+/** The controller starts 5 seconds after the deletion, which may fall into any step. So only the end is compared. */
 export const namespaceDeletion: Family = {
   mode: "controllers",
   weight: 0.5,
   generate: (dice) => ({
     setup: [
       create(kinds.configMap, "a", dice.pick<Fields>({}, hold)),
-      create(dice.pick(kinds.secret, kinds.service, kinds.claim)),
+      create(dice.pick(kinds.secret, kinds.service, kinds.role)),
       remove("/api/v1/namespaces/$ns"),
     ],
     operations: [{ waitMs: 20_000 }, create(kinds.secret, "late")],
