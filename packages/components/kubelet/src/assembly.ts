@@ -213,6 +213,11 @@ export class Kubelet {
       retry: (uid) => this.workers.get(uid)?.retry(),
     });
     if (ports.attachedVolumes !== undefined) ports.attachedVolumes.onChange = () => this.#nodeReporter.wake();
+    if (ports.devices !== undefined)
+      ports.devices.onChange = () => {
+        this.#nodeReporter.wake();
+        for (const worker of this.workers.all()) worker.onVerdict();
+      };
     this.probes = createPodProbes({
       probe: ports.probe,
       clock,
@@ -263,7 +268,12 @@ export class Kubelet {
   }
 
   get facts(): NodeFacts {
-    return { ...this.ports.facts, kubeletVersion: emulatedVersion(), containerRuntimeVersion: this.health.nodeVersion };
+    return {
+      ...this.ports.facts,
+      devices: this.ports.devices?.amounts(),
+      kubeletVersion: emulatedVersion(),
+      containerRuntimeVersion: this.health.nodeVersion,
+    };
   }
 
   /** Starts a graceful node shutdown. Resolves when all pods have terminated or their grace periods have expired. */

@@ -61,7 +61,6 @@ export function factsOf(options: NodeSettings): KubeletPorts["facts"] {
 }
 
 export const inertPorts = {
-  devices: { prepare: () => Promise.resolve(new Map()), release: () => Promise.resolve() },
   tokens: {
     token: () => Promise.resolve(""),
     grant: () => Promise.resolve({ token: "", expirationTimestamp: "" }),

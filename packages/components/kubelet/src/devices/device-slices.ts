@@ -27,6 +27,7 @@ export class DeviceSlices {
   }
 
   onGone(driver: string): void {
+    if (this.#due.has(driver)) return;
     this.#due.set(driver, this.options.clock.monotonicMs() + patienceMs);
     this.#changed.notify();
   }

@@ -1,103 +1,81 @@
-// DRA devices of pods: prepared before the containers start, and unprepared when the last pod that uses them has terminated.
-//
-// D1. Which claims are prepared for whom is on the disk before a driver is asked: a later kubelet gives them back.
-// D2. A claim that several pods of the node share is prepared once, and given back with the last of them.
-// Source: pkg/kubelet/cm/dra/manager.go.
-import { KeyedLock } from "@lenj/base";
-import { type ApiClient, isNotFound, resources } from "@lenj/client";
-import type { corev1, resourcev1 } from "@lenj/proto/k8s";
-import { podNamespace, podUID } from "../pods/core/identity.js";
+// The devices of pods, whether from DRA drivers or from device plugins.
+import type { corev1 } from "@lenj/proto/k8s";
+import { podUID } from "../pods/core/identity.js";
 import type { PodDevicesPort } from "../pods/pod-ports.js";
-import { claimProblem, driversOf, type PreparedDevice, podClaims } from "./core/claims.js";
-import type { ClaimIdentity, DeviceDriver } from "./device-drivers.js";
-
-export interface PreparedClaim extends ClaimIdentity {
-  readonly drivers: readonly string[];
-  /** UIDs of the pods that use it. */
-  readonly pods: readonly string[];
-}
-
-/** What survives a restart of the kubelet. */
-export interface ClaimStore {
-  all(): Promise<readonly PreparedClaim[]>;
-  write(claim: PreparedClaim): Promise<void>;
-  remove(uid: string): Promise<void>;
-}
+import { devicesFor, extendedClaims, type PreparedDevice } from "./core/claims.js";
+import { type DeviceEdits, mergeEdits } from "./core/edits.js";
+import type { DeviceDrivers } from "./device-drivers.js";
+import type { DevicePlugins } from "./device-plugins.js";
+import type { Allocation, PluginAllocations } from "./plugin-allocations.js";
+import type { PreparedClaims } from "./prepared-claims.js";
 
 export interface PodDevicesOptions {
-  readonly client: ApiClient;
-  readonly drivers: { get(name: string): DeviceDriver };
-  readonly store: ClaimStore;
+  readonly drivers: DeviceDrivers;
+  readonly claims: PreparedClaims;
+  readonly plugins: DevicePlugins;
+  readonly allocations: PluginAllocations;
 }
 
 export class PodDevices implements PodDevicesPort {
-  readonly #lock = new KeyedLock();
-  /** By claim UID. */
-  readonly #prepared = new Map<string, readonly PreparedDevice[]>();
+  onChange = (): void => {};
 
   constructor(readonly options: PodDevicesOptions) {}
 
-  async prepare(pod: corev1.Pod, signal: AbortSignal): Promise<ReadonlyMap<string, readonly PreparedDevice[]>> {
-    const devices = new Map<string, readonly PreparedDevice[]>();
-    for (const { name, claimName } of podClaims(pod)) {
-      if (claimName === undefined) continue;
-      const claim = await this.#claim(podNamespace(pod), claimName, signal);
-      const problem = claimProblem(claim, pod);
-      if (problem !== undefined) throw new Error(problem);
-      devices.set(name, await this.#lock.run(claim.metadata?.uid ?? "", () => this.#prepare(claim, podUID(pod), signal)));
-    }
-    return devices;
+  amounts(): Record<"capacity" | "allocatable", Record<string, string>> {
+    return this.options.plugins.amounts();
+  }
+
+  async prepare(pod: corev1.Pod, signal: AbortSignal): Promise<void> {
+    await this.options.allocations.allocate(pod, signal);
+    await this.options.claims.prepare(pod, signal);
+  }
+
+  async editsOf(pod: corev1.Pod, container: corev1.Container, signal: AbortSignal): Promise<DeviceEdits> {
+    const { claims, plugins } = this.options;
+    const references = [...(container.resources?.claims ?? []), ...extendedClaims(container.name, pod.status)];
+    if (references.some(({ name }) => claims.devicesOf(pod, name) === undefined)) await claims.prepare(pod, signal);
+    const names = references.flatMap((reference) => this.#claimed(pod, reference)).flatMap(({ cdiDeviceIDs }) => cdiDeviceIDs);
+    const allocations = this.#allocated(pod, container);
+    for (const { resource, ids } of allocations) await plugins.get(resource)?.plugin?.preStart(ids, signal);
+    return mergeEdits([{ cdiDevices: names.map((name) => ({ name })) }, ...allocations.map(({ edits }) => edits)]);
+  }
+
+  withHealth(pod: corev1.Pod, status: corev1.PodStatus): corev1.PodStatus {
+    if (status.containerStatuses === undefined) return status;
+    const containerStatuses = status.containerStatuses.map((before) => {
+      const container = pod.spec?.containers?.find(({ name }) => name === before.name);
+      const allocatedResourcesStatus = container === undefined ? [] : this.#healthOf(pod, container);
+      return allocatedResourcesStatus.length === 0 ? before : { ...before, allocatedResourcesStatus };
+    });
+    return { ...status, containerStatuses };
   }
 
   async release(uid: string, signal: AbortSignal): Promise<void> {
-    for (const { uid: claim, pods } of await this.options.store.all())
-      if (pods.includes(uid)) await this.#lock.run(claim, () => this.#giveBack(claim, uid, signal));
+    await this.options.allocations.release(uid);
+    await this.options.claims.release(uid, signal);
   }
 
-  async #claim(namespace: string, name: string, signal: AbortSignal): Promise<resourcev1.ResourceClaim> {
-    // As it is now: what it was a moment ago may not have been allocated.
-    return this.options.client
-      .get<resourcev1.ResourceClaim>(resources.resourceClaims, { namespace, name }, { signal })
-      .catch((error: unknown) => {
-        throw isNotFound(error)
-          ? new Error(`fetch ResourceClaim ${name}: resourceclaims.resource.k8s.io ${JSON.stringify(name)} not found`)
-          : error;
-      });
+  #claimed(pod: corev1.Pod, { name, request }: corev1.ResourceClaim): PreparedDevice[] {
+    return devicesFor(this.options.claims.devicesOf(pod, name) ?? [], request);
   }
 
-  async #prepare(claim: resourcev1.ResourceClaim, pod: string, signal: AbortSignal): Promise<readonly PreparedDevice[]> {
-    const { namespace = "", name = "", uid = "" } = claim.metadata ?? {};
-    const { store, drivers } = this.options;
-    const identity = { namespace, name, uid };
-    const names = driversOf(claim);
-    const known = await this.#record(uid);
-    if (known?.pods.includes(pod) !== true) await store.write({ ...identity, drivers: names, pods: [...(known?.pods ?? []), pod] });
-    let devices = this.#prepared.get(uid);
-    if (devices === undefined) {
-      const answers: PreparedDevice[] = [];
-      for (const driver of names) answers.push(...(await drivers.get(driver).prepare(identity, signal)));
-      devices = answers;
-      this.#prepared.set(uid, devices);
-    }
-    return devices;
+  #allocated(pod: corev1.Pod, { name }: corev1.Container): Allocation[] {
+    return this.options.allocations.of(podUID(pod)).filter(({ container }) => container === name);
   }
 
-  async #giveBack(uid: string, pod: string, signal: AbortSignal): Promise<void> {
-    const { store, drivers } = this.options;
-    const claim = await this.#record(uid);
-    if (claim === undefined) return;
-    const pods = claim.pods.filter((user) => user !== pod);
-    if (pods.length > 0) {
-      await store.write({ ...claim, pods });
-      return;
-    }
-    const { namespace, name } = claim;
-    for (const driver of claim.drivers) await drivers.get(driver).unprepare({ namespace, name, uid }, signal);
-    this.#prepared.delete(uid);
-    await store.remove(uid);
-  }
-
-  async #record(uid: string): Promise<PreparedClaim | undefined> {
-    return (await this.options.store.all()).find((claim) => claim.uid === uid);
+  #healthOf(pod: corev1.Pod, container: corev1.Container): corev1.ResourceStatus[] {
+    const { drivers, plugins } = this.options;
+    const allocated = this.#allocated(pod, container).map(({ resource, ids }) => ({
+      name: resource,
+      resources: ids.map((id): corev1.ResourceHealth => {
+        return { resourceID: id, health: plugins.get(resource)?.devices.get(id) === false ? "Unhealthy" : "Healthy" };
+      }),
+    }));
+    const claimed = (container.resources?.claims ?? []).map((reference) => {
+      const byID = new Map(this.#claimed(pod, reference).map(({ id, cdiDeviceIDs }) => [cdiDeviceIDs[0] ?? id, drivers.healthOf(id)]));
+      const name = `claim:${reference.name}${reference.request ? `/${reference.request}` : ""}`;
+      return { name, resources: [...byID].map(([resourceID, health]) => ({ resourceID, ...health })) };
+    });
+    return [...allocated, ...claimed].filter(({ resources }) => resources.length > 0);
   }
 }

@@ -13,9 +13,6 @@ import type { KubeletConfig } from "../config/config.js";
 import { CPUManager } from "../cpu-manager/cpu-manager.js";
 import { CRIClient } from "../cri/drivers/cri-client.js";
 import { PodObserver } from "../cri/drivers/pod-observer.js";
-import { DeviceDrivers } from "../devices/device-drivers.js";
-import { DeviceSlices } from "../devices/device-slices.js";
-import { PodDevices } from "../devices/pod-devices.js";
 import { openCredentialPrograms } from "../images/drivers/credential-plugins.js";
 import { askForPreloadedImages } from "../images/drivers/preloaded-images.js";
 import { PullRecordStore } from "../images/drivers/pull-record-store.js";
@@ -31,9 +28,8 @@ import { openMemoryStore, readMemoryNodes } from "../node/drivers/memory-nodes.j
 import { checkResolvConf, readNodeDNS, readNodeFacts } from "../node/drivers/node-facts.js";
 import { ObjectSource } from "../objects/object-source.js";
 import { TokenSource } from "../objects/token-source.js";
-import { openClaimStore } from "../plugins/drivers/claim-store.js";
 import { connectCSI } from "../plugins/drivers/csi-client.js";
-import { connectDevices } from "../plugins/drivers/device-client.js";
+import { openHostDevices } from "../plugins/drivers/host-devices.js";
 import { openPluginSockets } from "../plugins/drivers/plugin-sockets.js";
 import { PluginRegistry } from "../plugins/plugin-registry.js";
 import { openPodFiles, removeDeadLogLinks } from "../pods/drivers/pod-files.js";
@@ -108,11 +104,11 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
     disk: openCSIDisk(rootDirectory, nodeName),
   });
   await csi.recall();
-  const deviceSlices = new DeviceSlices({ client, clock, logger, nodeName });
-  const deviceDrivers = new DeviceDrivers(connectDevices, deviceSlices);
+  const isStopping = (uid: string): boolean => (kubelet.workers.get(uid)?.stage ?? "running") !== "running";
+  const devices = openHostDevices(rootDirectory, { client, clock, logger, nodeName }, isStopping);
   const plugins = new PluginRegistry({
     sockets: await openPluginSockets(`${rootDirectory}/plugins_registry`),
-    kinds: { CSIPlugin: storageDrivers, DRAPlugin: deviceDrivers },
+    kinds: { CSIPlugin: storageDrivers, ...devices.kinds },
     clock,
     logger,
   });
@@ -178,7 +174,7 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
       emptyDirs,
     ),
     attachedVolumes: csi,
-    devices: new PodDevices({ client, drivers: deviceDrivers, store: openClaimStore(`${rootDirectory}/claims`) }),
+    devices: devices.port,
     nodeDNS: () => readNodeDNS(config.resolvConf),
     onContainerEnded: (container) => metrics.onContainerEnded(container),
     onPodStarted: (seconds) => metrics.onPodStarted(seconds),
@@ -208,7 +204,7 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
     await kubelet.close();
     await view.close();
     storageDrivers.close();
-    deviceDrivers.close();
+    devices.close();
     cri.close();
   };
   try {
@@ -218,7 +214,7 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
     throw error;
   }
   plugins.start(tasks);
-  deviceSlices.start(tasks);
+  devices.start(tasks);
   tasks.run("volume limits", (signal) => refreshVolumeLimits({ drivers: storageDrivers, objects, clock, logger }, signal));
   tasks.run("dangling log symlinks", () =>
     removeDeadLogLinks(containerLogRoot).catch((error: unknown) => logger.warn("Failed to remove dangling log symlinks", { error })),

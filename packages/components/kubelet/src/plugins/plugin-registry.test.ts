@@ -18,8 +18,11 @@ it("takes each program once, again when it started again, tells it how it went, 
     logger: silentLogger,
     sockets: {
       list: async () => present,
-      getInfo: async (socket) => plugins[socket] as PluginInfo,
-      notify: async (socket, error) => void story.push(`${socket} ${error ?? "taken"}`),
+      connect: (socket) => ({
+        getInfo: () => (socket === "mute.sock" ? new Promise(() => {}) : Promise.resolve(plugins[socket] as PluginInfo)),
+        notify: async (error) => void story.push(`${socket} ${error ?? "taken"}`),
+        close: () => {},
+      }),
       watch: () => () => undefined,
     },
     kinds: {
@@ -33,7 +36,7 @@ it("takes each program once, again when it started again, tells it how it went, 
   });
   const look = async (): Promise<string[]> => {
     await registry.look(signal);
-    return story.splice(0);
+    return story.splice(0).sort();
   };
   const strange = "odd.sock RegisterPlugin error -- no handler registered for plugin type: Strange at socket odd.sock";
   expect(await look()).toEqual(["a.sock RegisterPlugin error -- plugin registration failed with err: no", strange]);
@@ -44,4 +47,10 @@ it("takes each program once, again when it started again, tells it how it went, 
   expect(await look()).toEqual(["a.sock taken"]);
   present.clear();
   expect(await look()).toEqual(["forgot a"]);
+  // A plugin that does not respond delays no other.
+  present.set("mute.sock", "1");
+  void registry.look(signal);
+  await look();
+  present.set("a.sock", "3");
+  expect(await look()).toEqual(["a.sock taken"]);
 });

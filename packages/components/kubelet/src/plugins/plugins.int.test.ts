@@ -278,7 +278,8 @@ describeNeeding(nodeNeeds("lenj"), "drivers beside the kubelet", () => {
     // Nobody can prepare it yet.
     await node.until(
       async () => (await node.list<corev1.Event>("events")).map(({ message }) => message),
-      (messages) => messages.includes(`Failed to prepare dynamic resources: DRA driver ${cards} is not registered`),
+      (messages) =>
+        messages.includes(`Failed to prepare dynamic resources: prepare dynamic resources: DRA driver ${cards} is not registered`),
     );
     await startPlugin("device-driver", place, cards);
     const ended = await node.until(

@@ -9,7 +9,6 @@ import type { Draft } from "../cri/core/draft.js";
 import { criErrorMessage, describeCRIError } from "../cri/core/errors.js";
 import type { cri as wire } from "../cri/core/messages.js";
 import { latestContainer, type PodRuntimeState } from "../cri/core/runtime-state.js";
-import { containerDeviceIDs, type PreparedDevice } from "../devices/core/claims.js";
 import { ensureImageVolumes } from "../images/image-volumes.js";
 import { reportMissingPullSecrets } from "../images/missing-secrets.js";
 import { containerDevices, containerMounts } from "./container-mounts.js";
@@ -33,8 +32,6 @@ export interface StartInput {
   readonly sandboxID: string;
   readonly sandboxConfig: Draft<wire.PodSandboxConfig>;
   readonly volumes: ReadonlyMap<string, ReadyVolume>;
-  /** By the pod's names for its claims. */
-  readonly devices: ReadonlyMap<string, readonly PreparedDevice[]>;
   /** Path of the hosts file made for the pod. */
   readonly hostsFile: string;
   /** The restart count from the pod's status, for a container that the runtime no longer has. */
@@ -141,7 +138,8 @@ async function configure(
   attempt: number,
 ): Promise<Draft<wire.ContainerConfig>> {
   const { facts, container } = input;
-  const environment = await readEnvironment(ports, input);
+  const edits = await ports.devices?.editsOf(facts.pod, container, input.signal);
+  const environment = new Map([...Object.entries(edits?.envs ?? {}), ...(await readEnvironment(ports, input))]);
   const { volumes, hostsFile } = input;
   const mounts = await containerMounts(ports, { pod: facts.pod, container, volumes, imageVolumes, environment, hostsFile });
   const target = (container as corev1.EphemeralContainer).targetContainerName;
@@ -159,7 +157,7 @@ async function configure(
     environment,
     mounts,
     devices: containerDevices(container, volumes),
-    cdiDeviceIDs: containerDeviceIDs(container, input.devices, facts.pod.status),
+    edits,
     targetID,
     memoryCapacityBytes: ports.settings.memoryCapacityBytes,
     swapBytes: ports.settings.swapBytes,

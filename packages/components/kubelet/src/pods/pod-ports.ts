@@ -8,7 +8,7 @@ import type { ContainerRuntime, RuntimeObserver } from "../cri/container-runtime
 import type { Draft } from "../cri/core/draft.js";
 import type { cri } from "../cri/core/messages.js";
 import type { SeccompSettings } from "../cri/core/security-context.js";
-import type { PreparedDevice } from "../devices/core/claims.js";
+import type { DeviceEdits } from "../devices/core/edits.js";
 import type { ProbeKind, ProbeVerdict } from "../probes/core/probe-worker.js";
 import type { VolumeError } from "../volumes/core/volume-error.js";
 import type { DownwardFacts } from "./core/env/field-ref.js";
@@ -77,8 +77,15 @@ export interface PodVolumesPort {
 }
 
 export interface PodDevicesPort {
-  /** Has the devices of the pod's claims prepared. Resolves with them by the pod's names for the claims. */
-  prepare(pod: corev1.Pod, signal: AbortSignal): Promise<ReadonlyMap<string, readonly PreparedDevice[]>>;
+  /** Called when the health of a device or the amounts have changed. */
+  onChange: () => void;
+  /** The extended resources of device plugins. */
+  amounts(): Record<"capacity" | "allocatable", Record<string, string>>;
+  /** Call it before a sandbox is created. Rejects with PodRejectedError if a retry cannot help. */
+  prepare(pod: corev1.Pod, signal: AbortSignal): Promise<void>;
+  /** Call it before a container is created. */
+  editsOf(pod: corev1.Pod, container: corev1.Container, signal: AbortSignal): Promise<DeviceEdits>;
+  withHealth(pod: corev1.Pod, status: corev1.PodStatus): corev1.PodStatus;
   /** Gives back what was prepared for a pod. Rejects as long as a driver that has to do it is away. */
   release(uid: string, signal: AbortSignal): Promise<void>;
 }
@@ -236,7 +243,8 @@ export interface PodPorts {
   readonly cri: ContainerRuntime;
   readonly observer: RuntimeObserver;
   readonly volumes: PodVolumesPort;
-  readonly devices: PodDevicesPort;
+  /** Undefined: the node has no drivers or plugins for devices. */
+  readonly devices?: PodDevicesPort | undefined;
   readonly files: PodFiles;
   readonly images: PodImages;
   readonly probes: PodProbes;

@@ -14,6 +14,7 @@ import type { Backoff } from "./core/backoff.js";
 import { restartingAllContainers, type WaitingReason } from "./core/container-status.js";
 import { findPodContainer, podContainers, shouldStart } from "./core/containers.js";
 import type { DownwardFacts } from "./core/env/field-ref.js";
+import { PodRejectedError } from "./core/errors.js";
 import { formatPod, podIdentity, podKey, podUID } from "./core/identity.js";
 import { inOrderOfNode } from "./core/network/address-order.js";
 import { hostNetworkHostsFile, hostsFile, kernelHostname, podHostname } from "./core/network/hosts-file.js";
@@ -292,7 +293,6 @@ export class PodSyncer {
         sandboxID: sandbox.id,
         sandboxConfig: config,
         volumes,
-        devices,
         hostsFile: hosts,
         users,
         previousRestarts: restartsBefore(before),
@@ -339,6 +339,12 @@ export class PodSyncer {
 
   async #createSandbox(pod: corev1.Pod, config: Draft<wire.PodSandboxConfig>, signal: AbortSignal): Promise<void> {
     const { ports } = this;
+    await ports.devices?.prepare(pod, signal).catch((error: unknown) => {
+      const message = `Failed to prepare dynamic resources: prepare dynamic resources: ${(error as Error).message}`;
+      if (!signal.aborted && !(error instanceof PodRejectedError))
+        ports.events.record(pod, "Warning", "FailedPrepareDynamicResources", message);
+      throw error;
+    });
     const handler = ports.runtimeHandler(pod.spec?.runtimeClassName);
     try {
       if (handler === undefined)

@@ -18,6 +18,7 @@ import { attachLimitVerdict } from "../volumes/core/volume-error.js";
 import { Backoff } from "./core/backoff.js";
 import type { WaitingReason } from "./core/container-status.js";
 import { hasDesiredStateChanged } from "./core/desired-state.js";
+import { PodRejectedError } from "./core/errors.js";
 import { podKey, podUID } from "./core/identity.js";
 import { parseTime } from "./core/parse-time.js";
 import { isTerminalPhase, podPhase } from "./core/phase.js";
@@ -178,7 +179,7 @@ export class PodWorker {
         await this.#wake.wait(clock, waitMs, this.#close.signal);
       } catch (error) {
         if (this.#close.signal.aborted) return;
-        this.#failAtAttachLimit(error);
+        this.#failIfRejected(error);
         if (this.#interrupt.signal.aborted) continue;
         this.#logFailure((error as Error).message);
         await this.#retry.wait(clock, this.#retryMs, this.#close.signal);
@@ -187,8 +188,8 @@ export class PodWorker {
     }
   }
 
-  #failAtAttachLimit(error: unknown): void {
-    const verdict = attachLimitVerdict(error);
+  #failIfRejected(error: unknown): void {
+    const verdict = error instanceof PodRejectedError ? { reason: error.reason, message: error.message } : attachLimitVerdict(error);
     if (verdict === undefined || this.#stage.name !== "running") return;
     this.ports.events.record(this.#pod, "Warning", verdict.reason, verdict.message);
     this.stop({
@@ -320,7 +321,7 @@ export class PodWorker {
     tokens.forget(this.uid);
     images.forget(this.uid);
     await this.#removeVolumes(async () => {
-      await devices.release(this.uid, this.#close.signal);
+      await devices?.release(this.uid, this.#close.signal);
       await volumes.remove(this.uid);
       this.#isCleaned = true;
     });
@@ -378,7 +379,7 @@ export class PodWorker {
               ...(theirs.conditions ?? []).filter((condition) => !(own.conditions ?? []).some((mine) => mine.type === condition.type)),
             ],
           };
-    const status = podStatus({
+    const plain = podStatus({
       pod: this.#pod,
       runtime,
       runtimeName: runtimeName(),
@@ -394,6 +395,7 @@ export class PodWorker {
       resize: this.#stage.name === "running" ? this.#resizeState(runtime) : undefined,
       verdict: this.#stage.name === "running" ? undefined : this.#stage.verdict,
     });
+    const status = this.ports.devices?.withHealth(this.#pod, plain) ?? plain;
     reporter.report(this.#pod, status);
     return status;
   }

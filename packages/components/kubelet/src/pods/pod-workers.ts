@@ -158,8 +158,7 @@ export class PodWorkers {
     const isOrphan = (uid: string): boolean =>
       !this.#workers.has(uid) && (observer.get(uid)?.containers ?? []).every((container) => container.state !== "running");
     for (const uid of (await volumes.present()).filter(isOrphan)) {
-      await devices
-        .release(uid, signal)
+      await Promise.resolve(devices?.release(uid, signal))
         .then(() => volumes.remove(uid))
         .catch((error: unknown) => logger.warn("Failed to remove an orphaned pod directory", { uid, error: (error as Error).message }));
     }

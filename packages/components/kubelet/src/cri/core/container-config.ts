@@ -3,6 +3,7 @@ import { asBytes, encodeLossless } from "@lenj/base/bytes";
 import type { corev1 } from "@lenj/proto/k8s";
 import { containerSettings, oomScoreAdj } from "../../cgroups/core/cgroup.js";
 import { swapLimitBytes } from "../../cgroups/core/swap.js";
+import type { DeviceEdits } from "../../devices/core/edits.js";
 import { hashContainer } from "../../pods/core/container-hash.js";
 import { expand } from "../../pods/core/env/expand.js";
 import { annotations, labels, podName, podNamespace, podUID } from "../../pods/core/identity.js";
@@ -18,8 +19,8 @@ export interface ContainerConfigInput extends SecurityInput {
   readonly environment: ReadonlyMap<string, string>;
   readonly mounts: readonly Draft<cri.Mount>[];
   readonly devices: readonly Draft<cri.Device>[];
-  /** Devices that the runtime knows by name. */
-  readonly cdiDeviceIDs?: readonly string[];
+  /** Of DRA drivers and device plugins. `environment` has their variables already. */
+  readonly edits?: DeviceEdits | undefined;
   readonly memoryCapacityBytes: number;
   /** The node's, where containers have a part of it; absent: as the runtime has it. */
   readonly swapBytes?: number | undefined;
@@ -40,6 +41,8 @@ export function containerConfig(input: ContainerConfigInput): Draft<cri.Containe
   const { pod, container } = input;
   const lookup = (name: string): string | undefined => input.environment.get(name);
   const mappings = userMappings(input.users);
+  const { edits } = input;
+  const mounts = [...(edits?.mounts ?? []), ...input.mounts];
   return {
     metadata: { name: container.name, attempt: input.attempt },
     image: { image: input.imageID, userSpecifiedImage: container.image ?? "" },
@@ -47,17 +50,16 @@ export function containerConfig(input: ContainerConfigInput): Draft<cri.Containe
     args: (container.args ?? []).map((word) => expand(word, lookup)),
     workingDir: container.workingDir ?? "",
     envs: [...input.environment].map(([key, value]) => ({ key, value: asBytes(encodeLossless(value)) })),
-    mounts:
-      input.users === undefined ? input.mounts : input.mounts.map((mount) => ({ ...mount, uidMappings: mappings, gidMappings: mappings })),
-    devices: input.devices,
-    CDIDevices: (input.cdiDeviceIDs ?? []).map((name) => ({ name })),
+    mounts: input.users === undefined ? mounts : mounts.map((mount) => ({ ...mount, uidMappings: mappings, gidMappings: mappings })),
+    devices: [...(edits?.devices ?? []), ...input.devices],
+    CDIDevices: edits?.cdiDevices ?? [],
     labels: {
       [labels.podName]: podName(pod),
       [labels.podNamespace]: podNamespace(pod),
       [labels.podUID]: podUID(pod),
       [labels.containerName]: container.name,
     },
-    annotations: containerAnnotations(pod, container, input.attempt),
+    annotations: { ...edits?.annotations, ...containerAnnotations(pod, container, input.attempt) },
     logPath: containerLogPath(container.name, input.attempt),
     stdin: container.stdin === true,
     stdinOnce: container.stdinOnce === true,

@@ -1,5 +1,5 @@
 import { pod } from "../../testing/pod-fixtures.js";
-import { claimProblem, containerDeviceIDs, driversOf, podClaims } from "./claims.js";
+import { claimProblem, devicesFor, driversOf, extendedClaims, podClaims } from "./claims.js";
 
 it("finds the claims of a pod by name, or by what was made from a template", () => {
   const resourceClaims = [
@@ -7,11 +7,11 @@ it("finds the claims of a pod by name, or by what was made from a template", () 
     { name: "made", resourceClaimTemplateName: "t" },
   ];
   const of = pod({ resourceClaims });
-  expect(() => podClaims(of)).toThrow('pod claim "made": ResourceClaim has not been created yet');
+  expect(podClaims(of)[1]).toMatchObject({ name: "made", isMissing: true });
   const known = { ...of, status: { resourceClaimStatuses: [{ name: "made", resourceClaimName: "web-made-x" }] } };
   expect(podClaims(known)).toEqual([
     { name: "own", claimName: "shared" },
-    { name: "made", claimName: "web-made-x" },
+    { name: "made", claimName: "web-made-x", isGenerated: true, isMissing: false },
   ]);
 });
 
@@ -19,7 +19,7 @@ it("wants a claim that is allocated, and reserved for the pod", () => {
   const metadata = { name: "c", uid: "uid-c" };
   const devices = { results: ["b", "a", "b"].map((driver) => ({ driver, request: "r", pool: "p", device: "d" })) };
   const status = { allocation: { devices }, reservedFor: [{ resource: "pods", name: "web", uid: "u1" }] };
-  expect(claimProblem({ metadata, spec: {} }, pod({}))).toBe("ResourceClaim c: claim is not allocated yet");
+  expect(claimProblem({ metadata, spec: {}, status }, pod({}), true)).toMatch(/\(Pod is not owner\)$/);
   expect(claimProblem({ metadata, spec: {}, status: { ...status, reservedFor: [] } }, pod({}))).toMatch(
     /is not allowed to use ResourceClaim c \(uid-c\)$/,
   );
@@ -28,16 +28,14 @@ it("wants a claim that is allocated, and reserved for the pod", () => {
 });
 
 it("gives a container the devices of the requests that it names", () => {
-  const device = (id: string, ...requestNames: string[]) => ({ requestNames, cdiDeviceIDs: [id] });
-  const devices = new Map([["c", [device("any"), device("one", "one"), device("part", "two/part")]]]);
-  const of = (request?: string): string[] =>
-    containerDeviceIDs({ name: "app", resources: { claims: [{ name: "c", ...(request !== undefined && { request }) }] } }, devices);
+  const device = (id: string, ...requestNames: string[]) => ({ id, requestNames, cdiDeviceIDs: [] });
+  const devices = [device("any"), device("one", "one"), device("part", "two/part")];
+  const of = (request?: string): string[] => devicesFor(devices, request).map(({ id }) => id);
   expect([of(), of("one"), of("two")]).toEqual([
     ["any", "one", "part"],
     ["any", "one"],
     ["any", "part"],
   ]);
-  expect(containerDeviceIDs({ name: "app" }, devices)).toEqual([]);
 });
 
 it("gives a container what the scheduler found for its extended resources", () => {
@@ -49,9 +47,6 @@ it("gives a container what the scheduler found for its extended resources", () =
   const of = { ...pod({}), status: { extendedResourceClaimStatus: { resourceClaimName: "web-extended-resources-x", requestMappings } } };
   const [claim] = podClaims(of);
   expect(claim?.claimName).toBe("web-extended-resources-x");
-  const devices = new Map([
-    [claim?.name ?? "", [0, 1].map((at) => ({ requestNames: [`container-${at}-request-0`], cdiDeviceIDs: [`gpu-${at}`] }))],
-  ]);
-  expect(containerDeviceIDs({ name: "log" }, devices, of.status)).toEqual(["gpu-1"]);
-  expect(containerDeviceIDs({ name: "other" }, devices, of.status)).toEqual([]);
+  expect(extendedClaims("log", of.status)).toEqual([{ name: claim?.name, request: "container-1-request-0", resource: "example.com/gpu" }]);
+  expect(extendedClaims("other", of.status)).toEqual([]);
 });

@@ -151,7 +151,7 @@ function lackingResource(input: AdmitInput, wanted = podRequests(input.pod)): Po
 }
 
 /** "example.com/gpu": not one of Kubernetes' own resources. */
-function isExtendedResource(name: string): boolean {
+export function isExtendedResource(name: string): boolean {
   return name.includes("/") && !/(?:^|\.)kubernetes\.io\//.test(name);
 }
 

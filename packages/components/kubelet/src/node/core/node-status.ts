@@ -18,6 +18,8 @@ export interface NodeFacts {
   readonly reserved: { readonly milliCPU: number; readonly memoryBytes: number; readonly storageBytes: number };
   /** Resources of other kinds, all of them for pods: "example.com/gpu" → "2". */
   readonly others?: Readonly<Record<string, string>>;
+  /** Those of device plugins, whose unhealthy devices are not allocatable. */
+  readonly devices?: Readonly<Record<"capacity" | "allocatable", Readonly<Record<string, string>>>> | undefined;
   readonly system: Pick<corev1.NodeSystemInfo, "machineID" | "systemUUID" | "bootID" | "kernelVersion" | "osImage" | "architecture">;
   /** "containerd://1.6.20". */
   readonly containerRuntimeVersion: string;
@@ -80,6 +82,7 @@ export function capacity(facts: NodeFacts): Record<string, string> {
     memory: formatKi(facts.memoryBytes),
     pods: String(facts.maxPods),
     ...facts.others,
+    ...facts.devices?.capacity,
   };
 }
 
@@ -93,6 +96,7 @@ export function allocatable(facts: NodeFacts): Record<string, string> {
     memory: formatKi(Math.max(facts.memoryBytes - facts.reserved.memoryBytes, 0)),
     pods: String(facts.maxPods),
     ...facts.others,
+    ...facts.devices?.allocatable,
   };
 }
 

@@ -11,8 +11,12 @@ export type Invoke<Q, R> = (
   callback: (error: ServiceError | null, response: R) => void,
 ) => ClientUnaryCall;
 
-/** Upstream's clients call themselves so; some servers refuse the path of a socket as a name. */
-export const socketOptions = { "grpc.default_authority": "localhost" };
+export const socketOptions = {
+  // Upstream's clients call themselves so; some servers refuse the path of a socket as a name.
+  "grpc.default_authority": "localhost",
+  // A restarted plugin must not inherit the connection, or the back-off, of the one before it.
+  "grpc.use_local_subchannel_pool": 1,
+};
 
 export function socketAddress(endpoint: string): string {
   return endpoint.startsWith("/") ? `unix://${endpoint}` : endpoint;

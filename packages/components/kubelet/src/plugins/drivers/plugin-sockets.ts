@@ -12,10 +12,6 @@ const timeoutMs = 10_000;
 
 export async function openPluginSockets(directory: string): Promise<PluginSockets> {
   await mkdir(directory, { recursive: true, mode: 0o750 });
-  const withClient = async <T>(socket: string, use: (client: registration.RegistrationClient) => Promise<T>): Promise<T> => {
-    const client = new registration.RegistrationClient(socketAddress(socket), credentials.createInsecure(), socketOptions);
-    return use(client).finally(() => client.close());
-  };
   return {
     async list() {
       const found = new Map<string, string>();
@@ -26,16 +22,20 @@ export async function openPluginSockets(directory: string): Promise<PluginSocket
       }
       return found;
     },
-    getInfo: (socket, signal) =>
-      withClient(socket, async (client) => {
-        const info = await call(client.getInfo.bind(client), {}, { timeoutMs, signal });
-        return { ...info, endpoint: info.endpoint === "" ? socket : info.endpoint };
-      }),
-    notify: (socket, error, signal) =>
-      withClient(socket, async (client) => {
-        const status = { pluginRegistered: error === undefined, error: error ?? "" };
-        await call(client.notifyRegistrationStatus.bind(client), status, { timeoutMs, signal });
-      }),
+    connect(socket) {
+      const client = new registration.RegistrationClient(socketAddress(socket), credentials.createInsecure(), socketOptions);
+      return {
+        async getInfo(signal) {
+          const info = await call(client.getInfo.bind(client), {}, { timeoutMs, signal });
+          return { ...info, endpoint: info.endpoint === "" ? socket : info.endpoint };
+        },
+        async notify(error, signal) {
+          const status = { pluginRegistered: error === undefined, error: error ?? "" };
+          await call(client.notifyRegistrationStatus.bind(client), status, { timeoutMs, signal });
+        },
+        close: () => client.close(),
+      };
+    },
     watch(onChange) {
       const watcher = watch(directory, onChange);
       watcher.on("error", onChange);

@@ -19,3 +19,14 @@ export class KubeletCoreError extends Error {
 export function isKubeletCoreError(error: unknown, code?: KubeletCoreErrorCode): error is KubeletCoreError {
   return error instanceof KubeletCoreError && (code === undefined || error.code === code);
 }
+
+/** The pod cannot run on this node, and fails. */
+export class PodRejectedError extends Error {
+  override readonly name = "PodRejectedError";
+  constructor(
+    readonly reason: string,
+    message: string,
+  ) {
+    super(message);
+  }
+}

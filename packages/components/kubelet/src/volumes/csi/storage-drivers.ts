@@ -1,7 +1,7 @@
 // The CSI drivers registered on this node, and their entries in the CSINode and Node objects.
 //
 // Owns:  the connection to each driver, this node's CSINode, the driver's part of the Node's metadata.
-import { ignoring } from "@lenj/base";
+import { ignoring, KeyedLock } from "@lenj/base";
 import { type ApiClient, isAlreadyExists, isConflict, isNotFound, resources } from "@lenj/client";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import { describeCRIError } from "../../cri/core/errors.js";
@@ -19,6 +19,7 @@ export interface StorageDriversOptions {
 const conflictsMax = 10;
 
 export class StorageDrivers implements PluginKind {
+  readonly #lock = new KeyedLock();
   readonly #drivers = new Map<string, CSIClient>();
 
   constructor(readonly options: StorageDriversOptions) {}
@@ -53,8 +54,7 @@ export class StorageDrivers implements PluginKind {
       (drivers) => (drivers.some((driver) => driver.name === name) ? drivers.filter((driver) => driver.name !== name) : undefined),
       signal,
     );
-    const metadata = metadataWithout(await this.#node(signal), name);
-    if (metadata !== undefined) await this.#patchNode(metadata, signal);
+    await this.#editNode((node) => metadataWithout(node, name), signal);
   }
 
   close(): void {
@@ -76,8 +76,7 @@ export class StorageDrivers implements PluginKind {
     if (nodeId === "") throw new Error("error adding CSI driver node info: driverNodeID must not be empty");
     const topology = accessibleTopology?.segments ?? {};
     const driver: StorageDriver = { name, nodeID: nodeId, volumesMax: Number(maxVolumesPerNode), topology };
-    const metadata = driverMetadata(await this.#node(signal), driver);
-    if (metadata !== undefined) await this.#patchNode(metadata, signal);
+    await this.#editNode((node) => driverMetadata(node, driver), signal);
     await this.#editDrivers((drivers) => withDriver(drivers, driver), signal);
   }
 
@@ -85,8 +84,13 @@ export class StorageDrivers implements PluginKind {
     return this.options.client.get<corev1.Node>(resources.nodes, { name: this.options.nodeName }, { signal });
   }
 
-  async #patchNode(metadata: object, signal: AbortSignal): Promise<void> {
-    await this.options.client.patch(resources.nodes, { name: this.options.nodeName }, { type: "merge", body: { metadata } }, { signal });
+  /** One at a time, because all drivers share one annotation. */
+  #editNode(edit: (node: corev1.Node) => object | undefined, signal: AbortSignal): Promise<void> {
+    const { client, nodeName: name } = this.options;
+    return this.#lock.run(name, async () => {
+      const metadata = edit(await this.#node(signal));
+      if (metadata !== undefined) await client.patch(resources.nodes, { name }, { type: "merge", body: { metadata } }, { signal });
+    });
   }
 
   /** `edit` resolves with the drivers as they are to be; undefined: as they are. */
