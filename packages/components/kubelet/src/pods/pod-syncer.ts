@@ -249,16 +249,6 @@ export class PodSyncer {
     let { runtime } = input;
     let retryAtMs: number | undefined;
     if (plan.createSandbox === undefined && plan.start.length === 0) return undefined;
-    const devices = await ports.devices.prepare(pod, signal).catch((error: unknown) => {
-      if (!signal.aborted)
-        ports.events.record(
-          pod,
-          "Warning",
-          "FailedPrepareDynamicResources",
-          `Failed to prepare dynamic resources: ${(error as Error).message}`,
-        );
-      throw error;
-    });
     const attempt = plan.createSandbox?.attempt ?? runtime.sandboxes[0]?.attempt ?? 0;
     const hasUsers = pod.spec?.hostUsers === false && this.#canMapUsers(pod);
     const users = hasUsers ? await ports.users.rangeOf(podUID(pod)) : undefined;

@@ -13,7 +13,7 @@
 // Source: pkg/kubelet/pod_workers.go, reason_cache.go.
 import { Notifier, pause } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
-import { emptyRuntimeState, hasEndedBetween, type PodRuntimeState } from "../cri/core/runtime-state.js";
+import { emptyRuntimeState, hasEndedBetween, hasOnlyLostGarbage, type PodRuntimeState } from "../cri/core/runtime-state.js";
 import { attachLimitVerdict } from "../volumes/core/volume-error.js";
 import { Backoff } from "./core/backoff.js";
 import type { WaitingReason } from "./core/container-status.js";
@@ -120,9 +120,9 @@ export class PodWorker {
     if (isNews) this.retry();
   }
 
-  /** The runtime has news. */
+  /** The runtime has changed. The removal of what had ended is no news. */
   onRuntimeChanged(): void {
-    if (!this.#isSyncing) this.#onNews();
+    if (!this.#isSyncing && !hasOnlyLostGarbage(this.#shown, this.ports.observer.get(this.uid))) this.#onNews();
   }
 
   #onNews(): void {

@@ -248,8 +248,9 @@ export class PodWorkers {
   async #collect(runtime: PodRuntimeState, signal: AbortSignal): Promise<void> {
     const { cri, observer, files, reporter, logger } = this.ports;
     const worker = this.#workers.get(runtime.uid);
-    // What an evicted pod has written may be why it had to go.
-    const wanted = worker !== undefined && !(worker.stage === "stopped" && reporter.get(runtime.uid)?.reason === "Evicted");
+    // What an evicted pod has written may be why it had to go. A deleted pod loses its containers also while a finalizer holds it.
+    const isSpent = reporter.get(runtime.uid)?.reason === "Evicted" || worker?.pod.metadata?.deletionTimestamp !== undefined;
+    const wanted = worker !== undefined && !(worker.stage === "stopped" && isSpent);
     if (
       !wanted &&
       (runtime.containers.some((container) => container.state === "running") || runtime.sandboxes.some((sandbox) => sandbox.ready))

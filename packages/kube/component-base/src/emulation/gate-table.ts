@@ -235,8 +235,8 @@ ReloadKubeletClientCAFile ...11 on
 ReloadKubeletServerCertificateFile 11111 on
 RemoteRequestHeaderUID 11111 on
 ResilientWatchCacheInitialization 1TTTT internal
-ResourceHealthStatus 00011 off
-ResourceHealthStatusMessage ...11 off
+ResourceHealthStatus 00011 on
+ResourceHealthStatusMessage ...11 on
 RestartAllContainersOnContainerExits ..011 api
 RetryGenerateName TTTTT on
 RotateKubeletServerCertificate 11111 on

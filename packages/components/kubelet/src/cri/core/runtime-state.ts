@@ -1,5 +1,6 @@
 // What the container runtime was last seen to hold for one pod. Filled by cri/drivers/pod-observer.ts, read by every decision.
 
+import { equalJSON } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 
 /** A sandbox as the runtime reports it. Times are epoch milliseconds. */
@@ -77,6 +78,13 @@ export function emptyRuntimeState(uid: string, namespace: string, name: string):
 export function hasEndedBetween(before: PodRuntimeState, after: PodRuntimeState): boolean {
   const [was, is] = [hasEndedByID(before), hasEndedByID(after)];
   return [...is].some(([id, hasEnded]) => hasEnded && was.get(id) !== true) || [...was].some(([id, hasEnded]) => !hasEnded && !is.has(id));
+}
+
+/** Whether `after` differs from `before` only by exited containers that were removed. */
+export function hasOnlyLostGarbage(before: PodRuntimeState | undefined, after: PodRuntimeState | undefined): boolean {
+  if (before === undefined || after === undefined) return false;
+  const kept = before.containers.filter(({ id, state }) => state !== "exited" || after.containers.some((other) => other.id === id));
+  return equalJSON({ ...before, containers: kept }, after);
 }
 
 function hasEndedByID({ containers, sandboxes }: PodRuntimeState): Map<string, boolean> {

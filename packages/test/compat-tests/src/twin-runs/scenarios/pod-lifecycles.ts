@@ -132,7 +132,7 @@ export const deletions = onNodes(3, (dice) => {
   };
   const metadata = dice.some({ finalizers: ["example.com/hold"] });
   const end = dice.chance(0.2) ? [exit("app", dice.pick(0, 1))] : [];
-  const after = "finalizers" in metadata ? [logs("app"), patch(podPath, { metadata: { finalizers: null } })] : [];
+  const after = "finalizers" in metadata ? [patch(podPath, { metadata: { finalizers: null } })] : [];
   return { setup: [], operations: [createPod(spec, metadata), ...end, ...deletion(dice), ...after] };
 });
 
@@ -188,5 +188,16 @@ export const ephemeralContainers = onNodes(1, (dice) => {
   return {
     setup: [],
     operations: [createPod({ restartPolicy: restartPolicy(dice), containers: [container("app")] }), add, ...moves, ...deletion(dice)],
+  };
+});
+
+/** The pod is deleted, or reaches its deadline, while the kubelet waits for a hook. */
+export const slowStarts = onNodes(0.7, (dice) => {
+  const slow = container("app", { lifecycle: { postStart: { sleep: { seconds: 15 } } } });
+  const spec = { restartPolicy: restartPolicy(dice), containers: [slow, ...dice.pick([], [container("other")])] };
+  const end = dice.pick(remove(podPath), patch(podPath, { spec: { activeDeadlineSeconds: 1 } }));
+  return {
+    setup: [],
+    operations: [createPod(spec), { until: "Started" }, end, { until: "a (Gone|Failed PodReadyToStartContainers=False)" }],
   };
 });

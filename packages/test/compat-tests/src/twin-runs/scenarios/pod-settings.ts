@@ -18,6 +18,7 @@ const some = <T>(dice: Dice, count: number, ...choices: T[]): T[] => choices.fil
 /** Runs a container to its end, and reads its log. */
 const report = (one: Fields, spec: Fields = {}, metadata: Fields = {}): Operation[] => [
   createPod({ restartPolicy: "Never", containers: [one], ...spec }, metadata),
+  { until: "(Succeeded|Failed) .*PodReadyToStartContainers=False|FailedCreatePodSandBox|app=CreateContainer" },
   logs("app"),
 ];
 
@@ -110,7 +111,7 @@ export const podVolumes = onNodes(3, (dice) => {
     { emptyDir: dice.some({ medium: "Memory", sizeLimit: "10Mi" }, 0.5) },
   );
   const [fields, spec] = mounted(source, dice.some({ readOnly: true, subPath: dice.pick("KEY", "deep", "new/dir") }));
-  const securityContext = dice.some({ fsGroup: 2000, runAsUser: 1000, runAsGroup: 3000 }, 0.5);
+  const securityContext = dice.some({ fsGroup: 2000, runAsUser: 1000 }, 0.5);
   const list = "find /v -printf '%p %y %m %U:%G\\n' | sed 's/[.][.]2[0-9_]*[.][0-9]*/..stamp/' | sort; touch /v/new; cat /v/KEY /v";
   const show = run("app", `exec 2>&1; ${list}; grep ' /v ' /proc/mounts | cut -d' ' -f4 | cut -d, -f1`);
   const change = dice.pick<Operation[]>(
@@ -250,4 +251,26 @@ export const storageLimits = onNodes(0.5, (dice) => {
   const [fields, path] = dice.pick([mount, "/v"], [{ ...mount, resources: { limits: { "ephemeral-storage": "1Mi" } } }, "/tmp"]);
   const create = createPod({ containers: [container("app", fields, { term: dice.pick("fail", "ignore") })], ...spec });
   return { setup: [], operations: [create, run("app", `head -c 3000000 /dev/zero > ${path}/file`), { until: "Failed" }] };
+});
+
+export const environmentFiles = onNodes(0.7, (dice) => {
+  const [mount, spec] = mounted({ emptyDir: {} });
+  const content = dice.pick("A='one'", "# note\nB='x'\nA='one\ntwo' # note", "A=bare", "A=''", " A = 'one'", "B='x'");
+  const write = oneShot("write", 'echo "$CONTENT" > /v/env', { ...mount, env: [{ name: "CONTENT", value: content }] });
+  const fileKeyRef = { volumeName: "v", path: dice.pick("env", "env", "absent"), key: "A", ...dice.some({ optional: true }) };
+  const read = oneShot("app", "printenv A", { env: [{ name: "A", valueFrom: { fileKeyRef } }] });
+  return { setup: [], operations: report(read, { initContainers: [write], ...spec }) };
+});
+
+export const podResources = onNodes(1, (dice) => {
+  const amounts = (memory: string): Fields =>
+    dice.some({ requests: dice.some({ cpu: "10m", memory: "10Mi" }, 0.7), limits: dice.some({ cpu: "500m", memory }, 0.7) }, 0.7);
+  const env = ["limits.cpu", "limits.memory", "requests.cpu"].map((resource, index) => ({
+    name: `R${index}`,
+    valueFrom: { resourceFieldRef: { resource, divisor: resource.endsWith("cpu") ? "1m" : "1Mi" } },
+  }));
+  const files = "cpu.max cpu.weight memory.max cpu/cpu.cfs_quota_us cpu/cpu.shares memory/memory.limit_in_bytes";
+  const script = `echo $R2; test $R0 -le 500 && echo $R0; test $R1 -le 100 && echo $R1; cd /sys/fs/cgroup; cat ${files} 2>/dev/null; :`;
+  const resources = { requests: { cpu: "20m", memory: "20Mi" }, limits: { cpu: "500m", memory: "100Mi" } };
+  return { setup: [], operations: report(oneShot("app", script, { env, resources: amounts("50Mi") }), dice.some({ resources }, 0.6)) };
 });

@@ -117,6 +117,8 @@ function updateVisibleLinks(directory: string, payload: Payload): void {
     // A sub-path that was mounted before its key existed left a directory, which is empty: volumes like these are read-only.
     if (status?.isDirectory() === true) rmdirSync(link);
     symlinkSync(join(dataLink, name), link);
+    const uid = payload.get(name)?.uid;
+    if (uid !== undefined) lchownSync(link, uid, -1);
   }
   for (const entry of readdirSync(directory, { withFileTypes: true })) {
     if (entry.isSymbolicLink() && !entry.name.startsWith("..") && !wanted.has(entry.name)) unlinkSync(join(directory, entry.name));
