@@ -8,6 +8,8 @@ export interface Packet {
   destination: string;
   port: number;
   mark: number;
+  /** A rule has changed its destination. */
+  isTranslated?: boolean;
 }
 
 export interface RuleContext {
@@ -31,6 +33,7 @@ const operand = String.raw`(\{.*?\}|\S+)`;
 
 const statements = Object.entries<Statement>({
   "ct state (\\S+)": (_, states) => states.split(",").includes("new"),
+  "ct status dnat": ({ packet }) => packet.isTranslated === true,
   "fib saddr type local": ({ isFromNode }) => isFromNode,
   "meta mark and (\\S+) == (\\S+)": ({ packet }, mask, value) => (packet.mark & Number(mask)) === Number(value),
   "meta mark set mark (x?or) (\\S+)": ({ packet }, operator, bits) => {
@@ -108,5 +111,6 @@ function translate(packet: Packet, target: string | undefined): string | false {
   const [address = "", port] = target.split(/:| \. /);
   packet.destination = address;
   packet.port = Number(port);
+  packet.isTranslated = true;
   return "accept";
 }
