@@ -21,8 +21,8 @@ export interface Node {
 
 const quietMsMin = 3_500;
 const quietRoundsMin = 3;
-/** A pod that keeps changing, or never reaches a state, is compared as it is after this time. */
-const stepMsMax = 60_000;
+/** A pod that keeps changing, or never reaches a state, is compared as it is after this many rounds. */
+const roundsMax = 100;
 
 export async function playOnNode({ setup, operations }: Scenario, node: Node, namespace: string, witness: Witness): Promise<Observation> {
   const { connection } = node;
@@ -57,9 +57,8 @@ export async function playOnNode({ setup, operations }: Scenario, node: Node, na
 }
 
 async function settle(node: Node, witness: Witness, pattern: RegExp | undefined): Promise<void> {
-  const endMs = performance.now() + stepMsMax;
   let quiet = { state: "", sinceMs: 0, rounds: 0 };
-  while (performance.now() < endMs) {
+  for (let round = 0; round < roundsMax; round++) {
     const state = canonicalJSON(stateEntries(witness));
     const isDue = pattern === undefined ? !isMoving(witness) : pattern.test(summaryOf(witness));
     if (!isDue || state !== quiet.state) quiet = { state, sinceMs: performance.now(), rounds: 0 };

@@ -57,7 +57,7 @@ export function stateEntries(witness: Witness): Entry[] {
       [`object Pod ${metadata?.name}`, { isGone, status: shown, conditionOrder, seconds: Object.fromEntries(seconds) }],
       // A probe can meet a container that has just exited.
       ...events
-        .filter(({ message }) => !/probe errored.*rpc error/.test(message ?? ""))
+        .filter(({ message }) => !/probe errored.*rpc error|probe failed: $/.test(message ?? ""))
         .map(
           ({ involvedObject: { fieldPath = "" }, type, reason = "", message, count }): Entry => [
             `event Pod:${reason} ${metadata?.name} ${fieldPath}: ${message}`,
@@ -101,14 +101,22 @@ export function isMoving(witness: Witness): boolean {
   });
 }
 
-/** Upstream's lab runs containerd. It wraps the errors of runc, and before 2.0 does not report the user of a container. */
-export function withoutRuntimeDetails(entries: readonly Entry[]): Entry[] {
-  const text = JSON.stringify(entries, (key, value: unknown) => (key === "user" ? undefined : value))
-    .replace(/\b(\w+:\/\/)?[0-9a-f]{64}\b/g, "$$id")
-    .replace(/failed to create containerd task: [^"]*?runc create failed: (.*?): unknown/g, "$1")
-    .replaceAll("sanbdox", "sandbox")
-    .replace(/1970-01-01T00:00:00Z/g, "$$epoch")
-    .replace(/ in [\d.]+m?s \([\d.]+m?s including waiting\)\. Image size: \d+/g, " in $$duration. Image size: $$size")
-    .replace(/used: \d+/g, "used: *");
-  return JSON.parse(text) as Entry[];
+/** Applied to JSON text. */
+const replacements: readonly (readonly [RegExp, string])[] = [
+  [/\b(\w+:\/\/)?[0-9a-f]{64}\b/g, "$$id"],
+  [/1970-01-01T00:00:00Z/g, "$$epoch"],
+  [/ in [\d.]+m?s \([\d.]+m?s including waiting\)\. Image size: \d+/g, " in $$duration. Image size: $$size"],
+  [/used: \d+/g, "used: *"],
+  [/\/var\/lib\/kubelet\/[^"]*~empty-dir\/\w+\//g, ""],
+  // Upstream's lab runs containerd, which wraps the errors of runc, and misspelt a word before 2.0.
+  [/failed to create containerd task: [^"]*?runc create failed: (.*?): unknown/g, "$1"],
+  [/sanbdox/g, "sandbox"],
+  // Lenj adds the cause or a remedy to these messages.
+  [/(: not found|couldn't parse env file): (\\.|[^"\\])*/g, "$1"],
+];
+
+/** Before 2.0, containerd does not report the user of a container. */
+export function withoutRuntimeDetails<T>(entries: T): T {
+  const text = JSON.stringify(entries, (key, value: unknown) => (key === "user" ? undefined : value));
+  return JSON.parse(replacements.reduce((result, [pattern, replacement]) => result.replace(pattern, replacement), text)) as T;
 }
