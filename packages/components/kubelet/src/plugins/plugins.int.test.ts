@@ -210,6 +210,36 @@ describeNeeding(nodeNeeds("lenj"), "drivers beside the kubelet", () => {
     expect(text.trim()).toBe("0");
   });
 
+  it("gives up a refused size when the claim requests another", async () => {
+    await createVolume("pv9", { csi: { driver, volumeHandle: "v9" } });
+    await attach("v9");
+    await node.create("pods", pod("grows", "busybox sleep 1000", { persistentVolumeClaim: { claimName: "pv9" } }));
+    await running("grows");
+    const claim = (): Promise<corev1.PersistentVolumeClaim | undefined> => node.get("persistentVolumeClaims", "default", "pv9");
+    const request = async (storage: string): Promise<unknown> =>
+      node.call("update", "persistentVolumeClaims", {
+        ...(await claim()),
+        spec: { volumeName: "pv9", resources: { requests: { storage } } },
+      });
+    const untilStatus = (wanted: string): Promise<unknown> =>
+      node.until(claim, (found) => found?.status?.allocatedResourceStatuses?.["storage"] === wanted);
+    await request("9Gi");
+    const volume = await node.get<corev1.PersistentVolume>("persistentVolumes", "", "pv9");
+    await node.call("update", "persistentVolumes", { ...volume, spec: { ...volume?.spec, capacity: { storage: "9Gi" } } });
+    await untilStatus("NodeResizeInProgress");
+    await request("5Gi");
+    await untilStatus("NodeResizeInfeasible");
+    await node.call("delete", "pods", "default", "grows");
+    await node.until(inUse, (names) => names.length === 0);
+  });
+
+  it("reads a driver's volume limit again", async () => {
+    await node.run("sh", "-c", `echo 3 > ${directory()}/limit`);
+    const known = await node.get<storagev1.CSIDriver>("csiDrivers", "", driver);
+    await node.call("update", "csiDrivers", { ...known, spec: { ...known?.spec, nodeAllocatableUpdatePeriodSeconds: 10 } });
+    await node.until(drivers, ([found]) => found?.allocatable?.count === 3);
+  });
+
   it("makes a pod a volume of its own", async () => {
     const csi = { driver, volumeAttributes: { size: "1" }, nodePublishSecretRef: { name: "publish" } };
     await node.create("pods", pod("own", "touch /data/mine && echo made > /dev/termination-log", { csi }));

@@ -184,8 +184,8 @@ exec busybox sleep 12321`;
     const ended = await until("anew", (pod) => pod.status?.phase === "Succeeded");
     expect(message(ended)?.trim()).toBe("2");
     expect(ended.status?.containerStatuses?.map((status) => status.restartCount)).toEqual([1, 1]);
-    expect(ended.status?.containerStatuses?.[0]?.lastState?.terminated?.exitCode).toBe(42);
-    expect(ended.status?.containerStatuses?.[1]?.lastState?.terminated?.reason).not.toBe("ContainerStatusUnknown");
+    for (const { lastState } of ended.status?.containerStatuses ?? [])
+      expect(lastState?.terminated?.reason).toBe("RestartingAllContainers");
   });
 
   it("resizes running containers together, and says so when there is no room", async () => {

@@ -1,8 +1,6 @@
 // One sync of a running pod: directories, cgroup, volumes, then the steps of its plan. Upstream: Kubelet.SyncPod, kuberuntime SyncPod.
 import { delay, emulatedRelease, type Timer } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
-import { fitBoth, podSettings } from "../cgroups/core/cgroup.js";
-import { containerResources } from "../cri/core/container-config.js";
 import type { Draft } from "../cri/core/draft.js";
 import { describeCRIError } from "../cri/core/errors.js";
 import type { cri as wire } from "../cri/core/messages.js";
@@ -12,7 +10,7 @@ import { NotAttachedError, VolumeError } from "../volumes/core/volume-error.js";
 import { startContainer } from "./container-starter.js";
 import type { Backoff } from "./core/backoff.js";
 import { restartingAllContainers, type WaitingReason } from "./core/container-status.js";
-import { findPodContainer, podContainers, shouldStart } from "./core/containers.js";
+import { findPodContainer, shouldStart } from "./core/containers.js";
 import type { DownwardFacts } from "./core/env/field-ref.js";
 import { PodRejectedError } from "./core/errors.js";
 import { formatPod, podIdentity, podKey, podUID } from "./core/identity.js";
@@ -21,35 +19,18 @@ import { hostNetworkHostsFile, hostsFile, kernelHostname, podHostname } from "./
 import { podDNS } from "./core/network/resolv-conf.js";
 import { planPod } from "./core/plan.js";
 import { backoffKey, type ContainerFindings, type PodPlan, type ResetStep } from "./core/plan-draft.js";
-import {
-  isResized,
-  memoryProblem,
-  noteApplied,
-  planResize,
-  type ResizeProblem,
-  restartsToResize,
-  wholePod,
-  withApplied,
-} from "./core/resize.js";
+import { noteApplied, type ResizeProblem } from "./core/resize.js";
 import { probeGraceSeconds } from "./core/termination.js";
 import type { UserRange } from "./core/user-range.js";
 import type { PodPorts, ReadyVolume } from "./pod-ports.js";
+import { type ResizeInput, resizePod } from "./pod-resizer.js";
 import { stopContainer, stopPod } from "./pod-stopper.js";
 
-/** For each pod: the sandbox and the memory limit that the runtime was last given. */
-const sentLimits = new WeakMap<SyncInput["applied"], string>();
-
-export interface SyncInput {
-  readonly pod: corev1.Pod;
-  readonly runtime: PodRuntimeState;
+export interface SyncInput extends ResizeInput {
   readonly findings: ContainerFindings;
   readonly backoff: Backoff;
   readonly previous: corev1.PodStatus;
-  /** What the containers run with; kept current here. */
-  readonly applied: Map<string, corev1.ResourceRequirements>;
-  /** Aborted when the kubelet exits. */
-  readonly signal: AbortSignal;
-  /** Also aborted when the pod is to terminate. It ends only the wait for volumes. */
+  /** Unlike `signal`, also aborted when the pod is to terminate. It ends only the wait for volumes. */
   readonly interrupt: AbortSignal;
   /** Called when a runtime change affects the pod's status. `seen` is the state to report, if not the newest. */
   readonly onProgress: (waiting: ReadonlyMap<string, WaitingReason>, seen?: PodRuntimeState) => void;
@@ -90,7 +71,7 @@ export class PodSyncer {
       throw new Error(`network is not ready: ${problem}`);
     }
     await ports.files.prepare(podIdentity(pod));
-    const resize = await this.#resize(input);
+    const resize = await resizePod(ports, input);
     const facts = this.#facts(pod, input.runtime);
     const failedMount = (error: VolumeError): void =>
       ports.events.record(
@@ -117,55 +98,6 @@ export class PodSyncer {
     this.#log(pod, plan);
     const outcome = await this.#execute(plan, input, volumes);
     return { ...outcome, resize, retryAtMs: resize === undefined ? outcome.retryAtMs : earliest(outcome.retryAtMs, nowMs + retryMs) };
-  }
-
-  /** Grows the pod's cgroup to fit both sizes, resizes the containers, then sets the cgroup to the new size. */
-  async #resize(input: SyncInput): Promise<ResizeProblem | undefined> {
-    const { pod, runtime, applied, signal } = input;
-    const { cri, cgroups, settings } = this.ports;
-    const steps = planResize(pod, runtime, applied);
-    if (!applied.has(wholePod)) applied.set(wholePod, pod.spec?.resources ?? {});
-    await cgroups?.ensurePod(pod, settings.podPidsMax, withApplied(pod, applied));
-    const notGrown = await this.#resizeSandbox(input, withApplied(pod, applied));
-    if (notGrown !== undefined || !isResized(pod, applied)) return notGrown;
-    const problem = memoryProblem(pod, steps, applied, (id) => cgroups?.memoryInUse(pod, id) ?? 0);
-    if (problem !== undefined) return problem;
-    for (const { containerID, container } of steps) {
-      try {
-        await cri.updateContainerResources(containerID, containerResources(pod, container, settings.memoryCapacityBytes), { signal });
-      } catch (error) {
-        if (signal.aborted) throw error;
-        return { reason: "Error", message: `failed to resize container ${JSON.stringify(container.name)}: ${describeCRIError(error)}` };
-      }
-      noteApplied(applied, pod, container);
-    }
-    const running = podContainers(pod).filter(({ container }) => latestContainer(runtime, container.name)?.state === "running");
-    // A container that must restart for the resize keeps its old size until then, so the cgroup cannot shrink yet.
-    if (running.some(({ container }) => restartsToResize(container, applied, pod))) return undefined;
-    await cgroups?.ensurePod(pod, settings.podPidsMax);
-    const notShrunk = await this.#resizeSandbox(input, pod);
-    if (notShrunk !== undefined) return notShrunk;
-    applied.set(wholePod, pod.spec?.resources ?? {});
-    // Those that do not run have nothing to give up.
-    for (const { container } of podContainers(pod)) if (applied.has(container.name)) noteApplied(applied, pod, container);
-    return undefined;
-  }
-
-  /** A runtime without cgroups enforces the pod's memory limit itself. That limit fits both `before` and the pod's spec. */
-  async #resizeSandbox({ pod, runtime, applied, signal }: SyncInput, before: corev1.Pod): Promise<ResizeProblem | undefined> {
-    const [sandbox] = runtime.sandboxes;
-    if (sandbox?.ready !== true || this.ports.limitsProblem?.() === undefined) return undefined;
-    const { memoryLimitBytes = 0 } = fitBoth(podSettings(before, undefined), podSettings(pod, undefined));
-    const limit = `${sandbox.id} ${memoryLimitBytes}`;
-    if (memoryLimitBytes === 0 || sentLimits.get(applied) === limit) return undefined;
-    try {
-      await this.ports.cri.updatePodSandboxResources?.(sandbox.id, { memoryLimitInBytes: BigInt(memoryLimitBytes) }, { signal });
-    } catch (error) {
-      if (signal.aborted) throw error;
-      return { reason: "Error", message: `failed to resize the pod: ${describeCRIError(error)}` };
-    }
-    sentLimits.set(applied, limit);
-    return undefined;
   }
 
   async #execute(plan: PodPlan, input: SyncInput, volumes: ReadonlyMap<string, ReadyVolume>): Promise<Omit<SyncOutcome, "resize">> {

@@ -23,7 +23,7 @@ import { podKey, podUID } from "./core/identity.js";
 import { parseTime } from "./core/parse-time.js";
 import { isTerminalPhase, podPhase } from "./core/phase.js";
 import { appliedBefore, isResized, isResizing, type ResizeProblem, type ResizeState, withApplied } from "./core/resize.js";
-import { type PodVerdict, podStatus } from "./core/status.js";
+import { type PodStatusInput, type PodVerdict, podStatus } from "./core/status.js";
 import { activeDeadlineMs, graceSeconds } from "./core/termination.js";
 import type { PodPorts } from "./pod-ports.js";
 import { stopPod } from "./pod-stopper.js";
@@ -343,11 +343,7 @@ export class PodWorker {
     }
   }
 
-  get findings(): {
-    liveness(containerID: string): "success" | "failure" | "unknown";
-    startup(containerID: string): "success" | "failure" | "unknown";
-    readiness(containerID: string): "success" | "failure" | "unknown";
-  } {
+  get findings(): PodStatusInput["findings"] {
     const { probes, observer } = this.ports;
     const nameOf = (containerID: string): string =>
       observer.get(this.uid)?.containers.find((container) => container.id === containerID)?.name ?? "";
@@ -369,16 +365,9 @@ export class PodWorker {
       return this.#lastWord;
     }
     // What was computed here is newer than what the api-server shows, except for conditions of others.
-    const previous =
-      own === undefined
-        ? theirs
-        : {
-            ...own,
-            conditions: [
-              ...(own.conditions ?? []),
-              ...(theirs.conditions ?? []).filter((condition) => !(own.conditions ?? []).some((mine) => mine.type === condition.type)),
-            ],
-          };
+    const mine = own?.conditions ?? [];
+    const others = (theirs.conditions ?? []).filter((condition) => !mine.some(({ type }) => type === condition.type));
+    const previous = own === undefined ? theirs : { ...own, conditions: [...mine, ...others] };
     const plain = podStatus({
       pod: this.#pod,
       runtime,

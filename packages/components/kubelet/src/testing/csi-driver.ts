@@ -20,11 +20,17 @@ export interface DriverOptions {
 const [directory = "", registry = "", settings = "{}"] = process.argv.slice(2);
 const options = JSON.parse(settings) as DriverOptions;
 const volumeOf = (id: string): string => join(directory, "volumes", id);
+/** A test changes a setting by writing its file. */
+const setting = (name: string): string | undefined => attempt(() => readFileSync(join(directory, name), "utf8"));
 
 const methods: PluginMethods = {
   getPluginInfo: () => ({ name: options.name, vendorVersion: "1", manifest: {} }),
   probe: () => ({ ready: true }),
-  nodeGetInfo: () => ({ nodeId: "here", maxVolumesPerNode: 7n, accessibleTopology: { segments: options.topology ?? {} } }),
+  nodeGetInfo: () => ({
+    nodeId: "here",
+    maxVolumesPerNode: BigInt(setting("limit") ?? 7),
+    accessibleTopology: { segments: options.topology ?? {} },
+  }),
   nodeGetCapabilities: () => ({
     capabilities: options.abilities.map((type) => ({
       type: { $case: "rpc", value: { type: csi.NodeServiceCapability_RPC_Type[type] } },
@@ -52,7 +58,11 @@ const methods: PluginMethods = {
     rmSync(targetPath, { recursive: true, force: true });
     return {};
   },
-  nodeExpandVolume: ({ capacityRange }: csi.NodeExpandVolumeRequest) => ({ capacityBytes: capacityRange?.requiredBytes ?? 0n }),
+  nodeExpandVolume({ capacityRange }: csi.NodeExpandVolumeRequest) {
+    const capacityBytes = capacityRange?.requiredBytes ?? 0n;
+    if (capacityBytes > 8n * 2n ** 30n) throw new Error("too large");
+    return { capacityBytes };
+  },
   nodeGetVolumeStats: () => ({ usage: [{ available: 75n, total: 100n, used: 25n, unit: csi.VolumeUsage_Unit.BYTES }] }),
 };
 

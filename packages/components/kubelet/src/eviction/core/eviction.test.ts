@@ -55,6 +55,10 @@ describe("shortages", () => {
       "The node was low on resource: memory. Threshold quantity: 100Mi, available: 50Mi. " +
         "Container app was using 2Mi, request is 1Mi, has larger consumption of memory. ",
     );
+    const whole = pod({ resources: { requests: { memory: "1Mi" } } });
+    expect(evictionMessage(shortage as NonNullable<typeof shortage>, { pod: whole, used })).toContain(
+      "50Mi. Pod web was using 2Mi, request is 1Mi",
+    );
   });
 });
 

@@ -104,6 +104,11 @@ export function evictionMessage(shortage: Shortage, { pod, used }: EvictionCandi
     if (bytes === undefined || bytes <= wholeUnits(request)) return [];
     return `Container ${container.name} was using ${formatBinary(bytes)}, request is ${request ?? "0"}, has larger consumption of ${resource}. `;
   });
+  const request = resource === "memory" ? pod.spec?.resources?.requests?.[resource] : undefined;
+  if (request !== undefined)
+    blamed.unshift(
+      `Pod ${pod.metadata?.name} was using ${formatBinary(used.memoryBytes)}, request is ${request}, has larger consumption of memory. `,
+    );
   return [`The node was low on resource: ${resource}. Threshold quantity: ${threshold}, available: ${available}. `, ...blamed].join("");
 }
 

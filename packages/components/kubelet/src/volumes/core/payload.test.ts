@@ -38,6 +38,11 @@ describe("volumePayload", () => {
 
   it("gives secrets", () => expect(files({ secret: { secretName: "sec", defaultMode: 0o400 } })).toEqual({ key: ["value", "400"] }));
 
+  it("names every source that a projection lacks", () => {
+    const lacking = [{ configMap: { name: "a" } }, { secret: { name: "b" } }];
+    expect(() => files({ projected: { sources: lacking } })).toThrow('[configmap "a" not found, secret "b" not found]');
+  });
+
   it("gives fields and resources", () => {
     const items = [
       { path: "labels", fieldRef: { fieldPath: "metadata.labels" } },

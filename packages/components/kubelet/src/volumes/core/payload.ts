@@ -58,7 +58,17 @@ export function volumePayload(volume: corev1.Volume, sources: PayloadSources): P
     addDownward(payload, volume.downwardAPI.items ?? [], volume.downwardAPI.defaultMode ?? defaultMode, sources);
   else if (volume.projected !== undefined) {
     const mode = volume.projected.defaultMode ?? defaultMode;
-    for (const source of volume.projected.sources ?? []) addProjection(payload, source, mode, sources);
+    const problems = new Set<string>();
+    for (const source of volume.projected.sources ?? []) {
+      try {
+        addProjection(payload, source, mode, sources);
+      } catch (error) {
+        if (!(error instanceof KubeletCoreError)) throw error;
+        problems.add(error.message);
+      }
+    }
+    const text = [...problems].join(", ");
+    if (problems.size > 0) throw new KubeletCoreError("CONFIG", problems.size > 1 ? `[${text}]` : text);
   }
   return payload;
 }

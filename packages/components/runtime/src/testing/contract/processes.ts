@@ -82,15 +82,19 @@ export function describeProcesses(node: () => ContractNode): void {
       const sandbox = await node().run();
       const create = (context: object) => node().create(sandbox, { command: ["true"], linux: { securityContext: { ...own, ...context } } });
       await expect(create({ runAsGroup: { value: 7n } })).rejects.toMatchObject({ code: expect.any(Number) });
+      await expect(node().run({ linux: { securityContext: { runAsGroup: { value: 7n } } } })).rejects.toThrow("is specified without user");
       await expect(create({ runAsUsername: "nobody-here" })).rejects.toMatchObject({ code: code.unknown });
     });
 
     it("have the capabilities asked for, and a root that may be read only", async () => {
-      const { text } = await node().output("grep CapEff /proc/self/status; touch /x 2>/dev/null || echo refused", {
-        linux: {
-          securityContext: { ...own, readonlyRootfs: true, capabilities: { addCapabilities: ["NET_ADMIN"], dropCapabilities: ["ALL"] } },
+      const { text } = await node().output(
+        "grep CapEff /proc/self/status; touch /x 2>/dev/null || touch /etc/resolv.conf 2>/dev/null || echo refused",
+        {
+          linux: {
+            securityContext: { ...own, readonlyRootfs: true, capabilities: { addCapabilities: ["NET_ADMIN"], dropCapabilities: ["ALL"] } },
+          },
         },
-      });
+      );
       expect(text).toBe("CapEff:\t0000000000001000\nrefused");
       const standard = await node().output("grep CapEff /proc/self/status; touch /x && echo made");
       expect(standard.text).toBe("CapEff:\t00000000a80425fb\nmade");
