@@ -10,7 +10,7 @@ import { loadDescriptions } from "@lenj/proto/k8s-schema";
 import { createAuth } from "./auth/index.js";
 import type { ClusterAuthentication } from "./bootstrap/cluster-authentication.js";
 import { identityLeaseHook } from "./bootstrap/identity-lease.js";
-import { parseIPRange } from "./core/ip-range.js";
+import { isGlobalUnicast, parseIPRange } from "./core/ip-range.js";
 import { keptEncodings, keptEncodingsAgeMs } from "./core/kept-encodings.js";
 import { parsePortRange } from "./core/port-bitmap.js";
 import { readAdmissionConfiguration } from "./drivers/files/open-admission.js";
@@ -59,7 +59,8 @@ async function start(options: APIServerOptions, context: ComponentContext): Prom
       tls: serverTLS(readTLSFiles(tlsFiles), options),
       createAuth: async ({ reader }) => {
         const auth = await createAuth({ options: { ...options, apiAudiences }, reader, clock, random, logger, emulation });
-        return { ...auth, hooks: [...auth.hooks, identityLeaseHook(hostname(), generateUID(random), clock)] };
+        const address = isGlobalUnicast(options.bindAddress) ? options.bindAddress : "";
+        return { ...auth, hooks: [...auth.hooks, identityLeaseHook({ hostname: hostname(), address, runID: generateUID(random) }, clock)] };
       },
       admission: {
         ...(await readAdmissionConfiguration(options.admissionControlConfigFile)),

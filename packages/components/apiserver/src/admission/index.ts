@@ -29,7 +29,7 @@ import { expressionCheck } from "./policies/check-expressions.js";
 import { mutatingPolicies } from "./policies/mutating.js";
 import { validatingPolicies } from "./policies/validating.js";
 import type { AdmissionDependencies, AdmissionModule, AdmissionPlugin, AdmissionTools } from "./ports.js";
-import { keepSystemClasses, priority } from "./priority.js";
+import { priority } from "./priority.js";
 import { rbacEscalation } from "./rbac-escalation.js";
 import { resourceQuota } from "./resource-quota/plugin.js";
 import { runtimeClass } from "./runtime-class.js";
@@ -107,7 +107,6 @@ export function createAdmission(dependencies: AdmissionDependencies & AdmissionT
     // No plugins that could be switched off: upstream checks it where the objects are stored.
     plugins: [
       escalation,
-      keepSystemClasses,
       deviceClaims(dependencies),
       expressionCheck,
       ...(dependencies.deniesPrivileged === true ? [denyPrivileged] : []),

@@ -48,6 +48,7 @@ function plugin(authorizer?: Authorizer): { admit(facts: WriteFacts): Promise<vo
   reader.put(
     { group: "", resource: "pods" },
     pod({}, { volumes: [tokenVolume(), tokenVolume("vault"), { name: "v", persistentVolumeClaim: { claimName: "c" } }] }),
+    pod({ name: "lost", uid: "lost-uid" }, { volumes: [{ name: "v", csi: { driver: "gone" } }] }),
     pod({ name: "far", uid: "far-uid" }, { nodeName: "n2" }),
     { metadata: { namespace: "ns", name: "late", uid: "late-uid" }, spec: { containers: [] } } as object,
   );
@@ -108,6 +109,10 @@ const allowed: [string, WriteFacts][] = [
 ];
 
 const refused: [text: string, facts: WriteFacts][] = [
+  [
+    'error validating audience "store": csidriver.storage.k8s.io "gone" not found',
+    { of: "/serviceaccounts/token", name: "sa", object: tokenRequest({ ...ownPod, name: "lost", uid: "lost-uid" }, ["store"]) },
+  ],
   ['could not determine node from user "system:node:"', { of: "/events", object: {}, user: { ...user, username: "system:node:" } }],
   ['pod does not have "kubernetes.io/config.mirror" annotation, node "n1" can only create mirror pods', { of: "/pods", object: pod({}) }],
   ['node "n1" can only create pods with spec.nodeName set to itself', { of: "/pods", object: mirror({}, { nodeName: "n2" }) }],

@@ -11,7 +11,7 @@ import { checkNodeCSR } from "./node-csr.js";
 import { forbiddenLabels } from "./node-labels.js";
 import { podUsesAudience } from "./node-token-audience.js";
 import type { AdmissionAttributes, AdmissionDependencies, AdmissionPlugin } from "./ports.js";
-import { forbid } from "./refusal.js";
+import { aggregate, forbid } from "./refusal.js";
 
 type Pod = KubeObject & corev1.Pod;
 type Node = KubeObject & corev1.Node;
@@ -179,7 +179,9 @@ async function checkToken(write: NodeWrite): Promise<void> {
 async function checkAudience(write: NodeWrite, audiences: readonly string[], pod: Pod): Promise<void> {
   if (audiences.length > 1) refuse(write, "node may only request 0 or 1 audiences");
   const audience = audiences[0] ?? "";
-  if (podUsesAudience(write.reader, pod, audience)) return;
+  const { isUsed, problems } = podUsesAudience(write.reader, pod, audience);
+  if (isUsed) return;
+  if (problems.length > 0) refuse(write, `error validating audience ${JSON.stringify(audience)}: ${aggregate(problems)}`);
   const { user, namespace, name, signal } = write;
   const verb = "request-serviceaccounts-token-audience";
   const answer = await write.authorizer?.authorize(

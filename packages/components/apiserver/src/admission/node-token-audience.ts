@@ -4,27 +4,27 @@ import type { KubeObject, ObjectReader } from "../auth/ports.js";
 
 type Pod = KubeObject & corev1.Pod;
 
-/** `audience` is "" for the API server's own. */
-export function podUsesAudience(reader: ObjectReader, pod: Pod, audience: string): boolean {
-  return (pod.spec?.volumes ?? []).some((volume) => {
-    const sources = volume.projected?.sources ?? [];
-    if (sources.some(({ serviceAccountToken }) => serviceAccountToken !== undefined && (serviceAccountToken.audience ?? "") === audience))
-      return true;
-    const driver = driverOf(reader, pod, volume);
-    if (driver === undefined) return false;
-    const found = reader.get<KubeObject & storagev1.CSIDriver>({ group: "storage.k8s.io", resource: "csidrivers" }, undefined, driver);
-    return (found?.spec?.tokenRequests ?? []).some((request) => (request.audience ?? "") === audience);
+/** `audience` is "" for the API server's own. `problems` names the objects that are missing to tell. */
+export function podUsesAudience(reader: ObjectReader, pod: Pod, audience: string): { isUsed: boolean; problems: string[] } {
+  const problems: string[] = [];
+  const get = <T>(group: string, kind: string, name = "", namespace?: string): T | undefined => {
+    const found = reader.get({ group, resource: `${kind}s` }, namespace, name);
+    if (found === undefined) problems.push(`${kind}${group && `.${group}`} "${name}" not found`);
+    return found as T | undefined;
+  };
+  const driverOf = (volume: corev1.Volume): string | undefined => {
+    const claimName = volume.ephemeral === undefined ? volume.persistentVolumeClaim?.claimName : `${pod.metadata?.name}-${volume.name}`;
+    if (claimName === undefined) return volume.csi?.driver;
+    const claim = get<corev1.PersistentVolumeClaim>("", "persistentvolumeclaim", claimName, pod.metadata?.namespace);
+    return claim && get<corev1.PersistentVolume>("", "persistentvolume", claim.spec?.volumeName)?.spec?.csi?.driver;
+  };
+  const isUsed = (pod.spec?.volumes ?? []).some((volume) => {
+    const driver = driverOf(volume);
+    const requests = [
+      ...(volume.projected?.sources ?? []).flatMap(({ serviceAccountToken }) => serviceAccountToken ?? []),
+      ...((driver && get<storagev1.CSIDriver>("storage.k8s.io", "csidriver", driver)?.spec?.tokenRequests) || []),
+    ];
+    return requests.some((request) => (request.audience ?? "") === audience);
   });
-}
-
-function driverOf(reader: ObjectReader, pod: Pod, volume: corev1.Volume): string | undefined {
-  if (volume.csi !== undefined) return volume.csi.driver;
-  const ephemeral = volume.ephemeral === undefined ? undefined : `${pod.metadata?.name}-${volume.name}`;
-  const claimName = volume.persistentVolumeClaim?.claimName ?? ephemeral;
-  if (claimName === undefined) return undefined;
-  const claims = { group: "", resource: "persistentvolumeclaims" };
-  const claim = reader.get<KubeObject & corev1.PersistentVolumeClaim>(claims, pod.metadata?.namespace, claimName);
-  if (claim?.spec?.volumeName === undefined) return undefined;
-  const volumes = { group: "", resource: "persistentvolumes" };
-  return reader.get<KubeObject & corev1.PersistentVolume>(volumes, undefined, claim.spec.volumeName)?.spec?.csi?.driver;
+  return { isUsed, problems };
 }

@@ -330,6 +330,7 @@ describe("priority classes", () => {
     await expect(validate(priority(parts), { of, object: { ...usual, metadata: { name: "other" } } })).rejects.toThrow(
       'priorityclasses.scheduling.k8s.io "other" is forbidden: PriorityClass usual is already marked as default. Only one default can exist',
     );
+    await expect(validate(priority(parts), { of, object: usual })).rejects.toThrow("is already marked as default");
     const old = pod({ priority: 10, preemptionPolicy: "Never" });
     const replaced = (await admit(priority(parts), { operation: "UPDATE", of: "/pods", object: pod(), old })) as corev1.Pod;
     expect(replaced.spec).toMatchObject({ priority: 10, preemptionPolicy: "Never" });
@@ -484,22 +485,11 @@ describe("createAdmission()", () => {
     expect(plugins.map(({ name }) => name).filter((name) => /Topology|Validator/.test(name))).toEqual(expected);
   });
 
-  it("keeps the system PriorityClasses", async () => {
-    const remove = (name: string): Promise<void> =>
-      new AdmissionChain(createAdmission(dependencies()).plugins).admit({
-        ...testWrite({ operation: "DELETE", of: "scheduling.k8s.io/priorityclasses", name }),
-        verbOfRequest: "delete",
-      });
-    await expect(remove("system-node-critical")).rejects.toThrow("this is a system priority class and cannot be deleted");
-    await expect(remove("high")).resolves.toBeUndefined();
-  });
-
   it("keeps upstream's order, adds and leaves out as told, and knows no other names", () => {
     const parts = dependencies();
     const names = createAdmission({ ...parts, enabled: ["NodeRestriction"], disabled: ["LimitRanger"] }).plugins.map(({ name }) => name);
     expect(names).toEqual([
       "RBACEscalation",
-      "SystemPriorityClasses",
       "DeviceClaims",
       "ExpressionCheck",
       "NamespaceLifecycle",

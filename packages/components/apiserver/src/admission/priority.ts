@@ -30,10 +30,11 @@ export function priority({ reader }: AdmissionDependencies): AdmissionPlugin {
       if (operation === "CREATE") settle(pod, pod.spec, await classOf(pod, signal));
       else keep(pod.spec, (oldObject as Pod | undefined)?.spec);
     },
-    validate: ({ resource, subresource, object, name }) => {
+    validate: ({ operation, resource, subresource, object, name }) => {
       if (resource.group !== classes.group || resource.resource !== classes.resource || subresource !== "") return;
       const present = defaultClass(all());
-      if ((object as PriorityClass).globalDefault !== true || present === undefined || present.metadata?.name === name) return;
+      if ((object as PriorityClass).globalDefault !== true || present === undefined) return;
+      if (operation === "UPDATE" && present.metadata?.name === name) return;
       throw newForbidden(
         resource,
         name,
@@ -42,17 +43,6 @@ export function priority({ reader }: AdmissionDependencies): AdmissionPlugin {
     },
   };
 }
-
-/** Source: pkg/registry/scheduling/priorityclass/storage, which does not guard deletecollection. */
-export const keepSystemClasses: AdmissionPlugin = {
-  name: "SystemPriorityClasses",
-  handles: (operation) => operation === "DELETE",
-  admit: ({ resource, name, verbOfRequest }) => {
-    if (resource.group !== classes.group || resource.resource !== classes.resource || verbOfRequest !== "delete") return;
-    if (name === "system-node-critical" || name === "system-cluster-critical")
-      throw newForbidden(resource, name, "this is a system priority class and cannot be deleted");
-  },
-};
 
 function settle(pod: Pod, spec: corev1.PodSpec, found: PriorityClass | undefined): void {
   const value = found?.value ?? 0;

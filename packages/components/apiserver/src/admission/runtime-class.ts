@@ -1,6 +1,6 @@
 // A pod that names a RuntimeClass takes over what the class costs and where it runs; a class that does not exist lets no pod in.
 // Source: plugin/pkg/admission/runtimeclass.
-import { semanticEqual } from "@lenj/apimachinery";
+import { isGivenEmpty, semanticEqual } from "@lenj/apimachinery";
 import type { corev1, nodev1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../auth/ports.js";
 import type { AdmissionAttributes, AdmissionDependencies, AdmissionPlugin } from "./ports.js";
@@ -39,9 +39,11 @@ export function runtimeClass({ reader }: AdmissionDependencies): AdmissionPlugin
     validate: async (write) => {
       if (!isPod(write)) return;
       const wanted = (await classOf(write))?.overhead?.podFixed;
-      const { overhead } = (write.object as Pod).spec ?? {};
+      const { spec } = write.object as Pod;
+      const overhead = spec?.overhead;
       if (wanted === undefined) {
-        if (overhead !== undefined) refuse(write, "pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead");
+        if (overhead !== undefined || isGivenEmpty(spec, "overhead"))
+          refuse(write, "pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead");
       } else if (!semanticEqual(overhead, wanted)) refuse(write, overheadDiffers);
     },
   };

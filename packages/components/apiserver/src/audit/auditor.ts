@@ -78,7 +78,7 @@ class Trail implements AuditTrail {
   }
 
   complete(problem?: unknown): void {
-    this.#write("ResponseComplete", isStatusError(problem) ? problem.status : this.#responseStatus);
+    this.#write("ResponseComplete", this.#responseStatus ?? (isStatusError(problem) ? problem.status : undefined));
   }
 
   #copy(object: unknown): unknown {
@@ -95,6 +95,8 @@ class Trail implements AuditTrail {
     if (this.detail.omitStages.includes(stage)) return;
     const { record, options, detail } = this;
     const { arrival, impersonation, code } = record;
+    // Upstream notes a deprecation only after the handler has returned.
+    const annotations = Object.entries(this.#annotations).filter(([key]) => stage === "ResponseComplete" || !key.startsWith("k8s.io/"));
     const event = {
       kind: "Event",
       apiVersion: "audit.k8s.io/v1",
@@ -114,7 +116,7 @@ class Trail implements AuditTrail {
       ...(this.#responseObject !== undefined && { responseObject: this.#responseObject }),
       requestReceivedTimestamp: formatMicroTime(record.receivedWallMs),
       stageTimestamp: formatMicroTime(options.clock.wallMs()),
-      ...(Object.keys(this.#annotations).length > 0 && { annotations: this.#annotations }),
+      ...(annotations.length > 0 && { annotations: Object.fromEntries(annotations) }),
     };
     options.sink.write(stringifyExactJSON(event));
   }

@@ -13,9 +13,17 @@ const namespace = "kube-system";
 const [identityLabel, component] = ["apiserver.kubernetes.io/identity", "kube-apiserver"];
 const leaseDurationSeconds = 3_600;
 
-/** `runID` tells this process from earlier ones on the same host. The hook also deletes the Leases that have expired. */
-export function identityLeaseHook(hostname: string, runID: string, clock: Clock): PostStartHook {
-  const name = leaseNameOf(hostname);
+export interface Identity {
+  readonly hostname: string;
+  /** Tells apart the servers that share a host name, as those of a lab do. Empty for none. */
+  readonly address: string;
+  /** Tells this process from earlier ones. */
+  readonly runID: string;
+}
+
+/** The hook also deletes the Leases that have expired. */
+export function identityLeaseHook({ hostname, address, runID }: Identity, clock: Clock): PostStartHook {
+  const name = leaseNameOf(hostname + address);
   const labels = { [identityLabel]: component, "kubernetes.io/hostname": hostname };
   return {
     name: "start-kube-apiserver-identity-lease-controller",

@@ -21,11 +21,17 @@ it("keeps one Lease for each API server, until it has expired", async () => {
     test.reader
       .list({ group: "coordination.k8s.io", resource: "leases" }, "kube-system")
       .map(({ metadata }) => /^apiserver-[a-z2-7]{26}$/.test(metadata?.name ?? "") && metadata?.labels?.["kubernetes.io/hostname"]);
-  await run(identityLeaseHook("a", "first", test.clock));
-  await run(identityLeaseHook("a", "second", test.clock));
-  await run(identityLeaseHook("b", "first", test.clock));
-  expect(hosts().sort()).toEqual(["a", "b"]);
-  await run(identityLeaseHook("b", "first", { ...test.clock, wallMs: () => test.clock.wallMs() + 3_601_000 } as typeof test.clock));
+  await run(identityLeaseHook({ hostname: "a", address: "", runID: "first" }, test.clock));
+  await run(identityLeaseHook({ hostname: "a", address: "", runID: "second" }, test.clock));
+  await run(identityLeaseHook({ hostname: "b", address: "", runID: "first" }, test.clock));
+  await run(identityLeaseHook({ hostname: "a", address: "10.0.0.2", runID: "first" }, test.clock));
+  expect(hosts().sort()).toEqual(["a", "a", "b"]);
+  await run(
+    identityLeaseHook({ hostname: "b", address: "", runID: "first" }, {
+      ...test.clock,
+      wallMs: () => test.clock.wallMs() + 3_601_000,
+    } as typeof test.clock),
+  );
   expect(hosts()).toEqual(["b"]);
 });
 

@@ -89,9 +89,17 @@ export class CustomResources {
     if (former !== undefined && former.metadata?.uid === definition.metadata?.uid && isServedAlike(former, definition)) return;
     this.#served.set(name, definition);
     try {
+      const versions = customVersions(definition, {
+        ...this.#tools,
+        isTerminating: () => isTrue(this.#read(name) ?? definition, "Terminating"),
+      });
+      // A version of a built-in group cannot be extended.
+      const taken = live.current.all.flatMap(({ declaration: { gvk, definition: schema } }) =>
+        schema === undefined && gvk.group === definition.spec.group ? gvk.version : [],
+      );
       live.replace(
         memberOf(definition),
-        customVersions(definition, { ...this.#tools, isTerminating: () => isTrue(this.#read(name) ?? definition, "Terminating") }),
+        versions.filter(({ declaration }) => !taken.includes(declaration.gvk.version)),
       );
     } catch (error) {
       // One definition that cannot be served must not keep the others from it.

@@ -206,3 +206,10 @@ describe("a definition", () => {
     expect((document as Plan).metadata?.finalizers).toEqual(["customresourcecleanup.apiextensions.k8s.io"]);
   });
 });
+
+it("does not serve a definition in a version of a built-in group", async () => {
+  const [group, annotations] = ["networking.k8s.io", { "api-approved.kubernetes.io": "unapproved" }];
+  await post([versionOf("v1", {})], { group, metadata: { annotations } });
+  await until(() => hasCondition(`${definitions}/plans.${group}`, "Established=True InitialNamesAccepted"));
+  expect((await front.request("GET", `/apis/${group}/v1/plans`)).code).toBe(404);
+});

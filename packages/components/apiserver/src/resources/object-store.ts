@@ -124,6 +124,11 @@ export class ObjectStore {
     return { revision: page.revision, more: page.more, count: page.count, states: await this.#decodeAll(page.records, signal) };
   }
 
+  /** The object as a read would return it after a write. Nothing is stored. */
+  async rehearse(object: KubernetesObject, signal?: AbortSignal): Promise<KubernetesObject> {
+    return (await this.#form.write(object, signal)).object;
+  }
+
   /** Throws StatusError AlreadyExists. The object's resourceVersion is set to that of the write. */
   async create(key: string, object: KubernetesObject, signal?: AbortSignal): Promise<CachedObject> {
     const { ttlSeconds } = this.#placement;

@@ -7,10 +7,12 @@ import { showElement } from "./path-element.js";
 import type { ListShape, MapShape, ScalarShape, Shape } from "./shape.js";
 import { asList, asMap, elementOf, settled, type Typed, TypeMismatch } from "./values.js";
 
-/** Throws TypeMismatch with everything that is wrong. */
-export function checkType({ shape, value }: Typed): void {
-  const problems = problemsOf(shape, value)?.map(({ path, text }) => (path === "" ? text : `${path}: ${text}`));
-  if (problems === undefined) return;
+/** Throws TypeMismatch with everything that is wrong. Only what is applied must be free of duplicates. */
+export function checkType({ shape, value }: Typed, { allowsDuplicates = false } = {}): void {
+  const problems = (problemsOf(shape, value) ?? [])
+    .filter(({ isDuplicate }) => !(allowsDuplicates && isDuplicate))
+    .map(({ path, text }) => (path === "" ? text : `${path}: ${text}`));
+  if (problems.length === 0) return;
   throw new TypeMismatch(problems.length === 1 ? problems[0] : ["errors:", ...problems.map((problem) => `  ${problem}`)].join("\n"));
 }
 
@@ -18,6 +20,7 @@ export function checkType({ shape, value }: Typed): void {
 interface Problem {
   readonly path: string;
   readonly text: string;
+  readonly isDuplicate?: boolean;
 }
 
 type Problems = readonly Problem[] | undefined;
@@ -39,7 +42,7 @@ function here(text: string | undefined): Problems {
 }
 
 function below(element: string, problems: Problems): readonly Problem[] {
-  return problems === undefined ? [] : problems.map(({ path, text }) => ({ path: showElement(element) + path, text }));
+  return problems === undefined ? [] : problems.map((problem) => ({ ...problem, path: showElement(element) + problem.path }));
 }
 
 function mapProblems(shape: MapShape, map: Readonly<Record<string, JSONValue>>): Problems {
@@ -66,7 +69,8 @@ function listProblems(shape: ListShape, list: readonly JSONValue[]): Problems {
         // What has no name cannot be looked into.
         return [...(problems ?? []), { path: "", text: `element ${i}: ${(error as Error).message}` }];
       }
-      if (seen.has(element)) problems = [...(problems ?? []), { path: "", text: `duplicate entries for key ${showElement(element)}` }];
+      if (seen.has(element))
+        problems = [...(problems ?? []), { path: "", text: `duplicate entries for key ${showElement(element)}`, isDuplicate: true }];
       seen.add(element);
     }
     const found = problemsOf(shape.items, item);

@@ -60,10 +60,10 @@ async function configOf(config: Kubeconfig, options: { readonly context?: string
   const cluster = named(config, "clusters", clusterName)?.cluster;
   if (cluster?.server === undefined || cluster.server === "") throw new Error(`cluster "${clusterName}" does not exist or has no server`);
   const userName = context.user ?? "";
-  const user = named(config, "users", userName)?.user;
+  const user = named(config, "users", userName);
   if (user === undefined && userName !== "") throw new Error(`user "${userName}" does not exist`);
   checkCluster(cluster, clusterName);
-  return assemble(cluster, { name: userName, entry: user ?? {} }, context, options.folder);
+  return assemble(cluster, { name: userName, entry: user?.user ?? {} }, context, options.folder);
 }
 
 type Lists = Required<Omit<Kubeconfig, "current-context">>;

@@ -18,6 +18,7 @@ export function visitReferences(pod: corev1.Pod, found: (resource: ReferencedRes
   const claimStatuses = pod.status?.resourceClaimStatuses ?? [];
   for (const claim of spec?.resourceClaims ?? [])
     add("resourceclaims", claim.resourceClaimName ?? claimStatuses.find(({ name }) => name === claim.name)?.resourceClaimName);
+  add("resourceclaims", pod.status?.extendedResourceClaimStatus?.resourceClaimName);
 }
 
 type Add = (resource: ReferencedResource, name: string | undefined) => void;

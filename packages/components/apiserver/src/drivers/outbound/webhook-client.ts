@@ -124,6 +124,7 @@ export class WebhookClient implements WebhookCaller {
       ...(/^[\d.]+$|:/.test(servername) ? {} : { servername }),
       // As for upstream, every certificate of a bundle is trusted as it is: envtest names a webhook's own, not who signed it.
       ...(ca !== undefined && { ca, allowPartialTrustChain: true }),
+      ...(target.isInsecure === true && { rejectUnauthorized: false }),
       ...target.clientCertificate,
       headers: {
         ...(target.bearerToken !== undefined && { authorization: `Bearer ${target.bearerToken}` }),

@@ -1,11 +1,11 @@
 // Says of each ValidatingAdmissionPolicy which expressions name fields that its objects do not have, before a write shows it.
 import {
+  authorizerTypes,
   CelCompileError,
   type CelType,
   compile,
   createEnvironment,
   dynType,
-  parseType,
   requestType,
   structType,
 } from "@lenj/apimachinery/cel";
@@ -50,7 +50,7 @@ function mistakeIn(
       object: type,
       oldObject: type,
       request: requestType,
-      authorizer: parseType("Authorizer"),
+      ...authorizerTypes,
       namespaceObject: dynType,
       ...(spec.paramKind !== undefined && { params }),
       variables: structType("kubernetes.variables", fields),

@@ -178,6 +178,10 @@ class RuleRun implements RuleFindings {
         wrong(`rule compile error: ${compiled.error}`);
         continue;
       }
+      if (node.props["x-kubernetes-int-or-string"] === true && typeof self !== "string" && typeof self !== "bigint") {
+        wrong(`invalid data, expected XIntOrString value to be either a string or integer evaluating rule: ${rule.rule}`);
+        continue;
+      }
       const isTransition = program.variables.has("oldSelf");
       if (isTransition && !hasOld && rule.optionalOldSelf !== true) continue;
       const data = {

@@ -2,6 +2,7 @@
 import { succeeds } from "@lenj/base";
 import { type FieldError, forbidden, invalid, notSupported, required } from "../../field/field-error.js";
 import type { FieldPath } from "../../field/path.js";
+import { isGivenEmpty } from "../../meta/given-empty.js";
 import { findField } from "./field-path.js";
 import { itemsOf, type JSONSchemaProps, propertyOf, type ValidationRule } from "./props.js";
 
@@ -22,7 +23,9 @@ export function checkNodeKeywords(props: JSONSchemaProps, path: FieldPath, conte
   if (props.type && !types.includes(props.type)) errors.push(notSupported(path.child("type"), props.type, types));
   if (props.default !== undefined && context.noDefaults !== undefined)
     errors.push(forbidden(path.child("default"), `must not be set ${context.noDefaults}`));
-  for (const name of unsupported) if (props[name] !== undefined) errors.push(forbidden(path.child(name), `${name} is not supported`));
+  for (const name of unsupported)
+    if (props[name] !== undefined || (name === "dependencies" && isGivenEmpty(props, name)))
+      errors.push(forbidden(path.child(name), `${name} is not supported`));
   if (props.type === "null") errors.push(forbidden(path.child("type"), "type cannot be set to null, use nullable as an alternative"));
   if (Array.isArray(props.items)) errors.push(forbidden(path.child("items"), "items must be a schema object and not an array"));
   if (context.isInsideMeta === true && props["x-kubernetes-embedded-resource"] === true)

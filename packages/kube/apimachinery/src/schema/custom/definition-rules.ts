@@ -3,7 +3,7 @@ import type { CelType } from "@lenj/cel";
 import { type FieldError, forbidden, invalid } from "../../field/field-error.js";
 import type { FieldPath } from "../../field/path.js";
 import { compileRules } from "./cel-rules.js";
-import { cardinalityOf } from "./cel-types.js";
+import { cardinalityOf, celTypeOf } from "./cel-types.js";
 import type { JSONSchemaProps, ValidationRule } from "./props.js";
 
 const ruleCostMax = 10_000_000;
@@ -34,7 +34,11 @@ export function checkNodeRules(props: JSONSchemaProps, path: FieldPath, context:
     if (cost > ruleCostMax && !isUnchanged) errors.push(forbidden(at, costMessage(what, cost, ruleCostMax)));
     costs.push({ path: at, cost });
   };
-  for (const [i, { rule, program, error, message, messageError }] of compileRules(props, type).entries()) {
+  let compiled = compileRules(props, type);
+  // Messages name types from the rule's own place, not from the root.
+  if (compiled.some(({ error, messageError }) => error ?? messageError))
+    compiled = compileRules(props, celTypeOf(props, "selfType", type.fields?.has("metadata") === true && type.fields.has("kind")) ?? type);
+  for (const [i, { rule, program, error, message, messageError }] of compiled.entries()) {
     const at = path.child("x-kubernetes-validations").index(i);
     if (program === undefined) errors.push(invalid(at.child("rule"), goRule(rule), error ?? ""));
     if (program?.variables.has("oldSelf") !== true && rule.optionalOldSelf !== undefined)
