@@ -42,7 +42,7 @@ async function reserve({ path, name, obstacle }: VolumeUse, key: string, isVolat
   const flock = spawn("flock", ["--nonblock", isVolatile ? "--exclusive" : "--shared", "0"], { stdio: [file, "ignore", "inherit"] });
   if ((await once(flock, "exit"))[0] === 0) return () => closeSync(file);
   closeSync(file);
-  throw new Error(`Multi-Attach error: another node uses ${name}, and in a Compose lab, nodes cannot share a volatile volume`);
+  throw new Error(`another node uses ${name}, and in a Compose lab, nodes cannot share a volatile volume`);
 }
 
 /** Those that see a mount of one of these devices, which all have the major number 0. */

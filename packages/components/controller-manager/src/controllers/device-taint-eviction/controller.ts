@@ -76,6 +76,7 @@ export function createDeviceTaintEvictionController(context: ControllerContext):
     name: "device_taint_eviction",
     component: "device-taint-eviction",
     resource: resources.pods,
+    workers: 8,
     watches: [
       watch(pods, (pod) => ((pod.spec?.resourceClaims ?? []).length > 0 ? itself(pod) : [])),
       watch(claims, usersOf),

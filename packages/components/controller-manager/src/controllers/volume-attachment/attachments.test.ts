@@ -19,8 +19,9 @@ const pod = (name: string, nodeName: string): corev1.Pod => ({
 });
 const disk = "kubernetes.io/csi/disk.example.com^vol-1";
 
-async function start(driver: Partial<storagev1.CSIDriverSpec> = {}): Promise<TestCluster> {
+async function start(driver: Partial<storagev1.CSIDriverSpec> = {}, release = "1.36"): Promise<TestCluster> {
   return startTestCluster({
+    release,
     controllers: [createVolumeAttachmentController],
     seed: async (client) => {
       await client.seed(resources.nodes, node("n1"), node("n2"));
@@ -66,6 +67,18 @@ describe("attach and detach controller", () => {
     await cluster.pass(10_000);
     expect(attachments(cluster).map(({ metadata }) => metadata?.name)).toEqual(expect.arrayContaining(["by-hand"]));
     await cluster.close();
+  });
+
+  it.each([
+    ["1.34", "Multi-Attach error"],
+    ["1.36", "Waiting for detach"],
+  ])("in %s tells a pod whose volume is on another node: %s", async (release, title) => {
+    const { client, pass, close } = await start({}, release);
+    await pass(1_000);
+    await client.create(resources.pods, pod("b", "n2"));
+    await pass(1_000);
+    expect(client.objects(resources.events)).toMatchObject([{ message: `${title} for volume "pv" Volume is already used by pod(s) a` }]);
+    await close();
   });
 
   it("attaches what pods use, tells their node, and moves an exclusive volume only when it is free", async () => {

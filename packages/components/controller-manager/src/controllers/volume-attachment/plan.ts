@@ -36,6 +36,7 @@ export interface NodeVolumes {
 
 export interface ObservedNodeVolumes extends NodeVolumes, NodeHistory {
   readonly isGone: boolean;
+  readonly release: string;
   /** Undefined: it is gone. */
   readonly volumeOf: (attachment: storagev1.VolumeAttachment) => corev1.PersistentVolume | undefined;
 }
@@ -85,7 +86,7 @@ export function planAttachments(observed: ObservedNodeVolumes): Plan {
     events: wanted.flatMap(({ volume, pods, blockedBy }) =>
       blockedBy === undefined
         ? attachFailures(pods, volume, byName.get(attachmentNameOf(volume, node)))
-        : pods.filter((pod) => !known.has(waitKey(pod, volume))).map((pod) => multiAttach(pod, volume, blockedBy)),
+        : pods.filter((pod) => !known.has(waitKey(pod, volume))).map((pod) => multiAttach(pod, volume, blockedBy, observed.release)),
     ),
     outcomeEvents: fresh.flatMap(({ volume, pods }) =>
       pods.map((pod) =>
@@ -157,12 +158,16 @@ function attachFailures(
   return pods.map((pod) => about(pod, "Warning", "FailedAttachVolume", message));
 }
 
-function multiAttach(pod: corev1.Pod, volume: corev1.PersistentVolume, users: readonly string[]): PlannedEvent {
+function multiAttach(pod: corev1.Pod, volume: corev1.PersistentVolume, users: readonly string[], release: string): PlannedEvent {
+  const [title, consequence] =
+    release < "1.35"
+      ? ["Multi-Attach error", " and can't be attached to another"]
+      : ["Waiting for detach", ", waiting on detach before it can be attached to another node"];
   const reason =
     users.length > 0
       ? `Volume is already used by pod(s) ${users.join(", ")}`
-      : "Volume is already exclusively attached to one node, waiting on detach before it can be attached to another node";
-  return about(pod, "Warning", "FailedAttachVolume", `Waiting for detach for volume ${JSON.stringify(volume.metadata?.name)} ${reason}`);
+      : `Volume is already exclusively attached to one node${consequence}`;
+  return about(pod, "Warning", "FailedAttachVolume", `${title} for volume ${JSON.stringify(volume.metadata?.name)} ${reason}`);
 }
 
 const about = (object: corev1.Pod, type: PlannedEvent["type"], reason: string, message: string): PlannedEvent => ({
