@@ -71,6 +71,7 @@ function fieldEntry(field: FieldModel): unknown {
     discriminator: field.discriminator || undefined,
     since: field.since || undefined,
     until: field.until || undefined,
+    alwaysUntil: field.alwaysUntil || undefined,
     requiredIn: field.requiredIn === "" ? undefined : field.requiredIn.split("-"),
     gate: field.featureGate || undefined,
   };

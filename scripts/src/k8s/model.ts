@@ -59,6 +59,7 @@ export interface FieldModel {
   readonly since: string;
   readonly until: string;
   readonly requiredIn: string;
+  readonly alwaysUntil: string;
   readonly featureGate: string;
   readonly description: string;
 }
@@ -169,6 +170,7 @@ function readField(field: DescField, description: string, option: OptionReader):
     since: option(field, "since"),
     until: option(field, "until"),
     requiredIn: option(field, "required_in"),
+    alwaysUntil: option(field, "always_until"),
     featureGate: option(field, "feature_gate"),
     description,
   };

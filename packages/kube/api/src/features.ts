@@ -78,6 +78,7 @@ const changes = {
   initContainersResizeWithoutRestart: "1.36",
   nonStandardAddressesAreInvalid: "1.36",
   staticAdmissionNamesAreReserved: "1.36",
+  storageClassParametersMayBeEmpty: "1.36",
   containerUserHas32Bits: "1.37",
   imageVolumeTemplatesNeedReference: "1.37",
 } as const;

@@ -200,6 +200,5 @@ export { adoptAppArmorAnnotations } from "./core/v1/pod-spec/apparmor-annotation
 // For admission plugins.
 export { isExtendedResource } from "./core/v1/resources/resource-names.js";
 export { keepAllocations as keepServiceAllocations } from "./core/v1/service/strategy.js";
-export { validateClusterIPs } from "./core/v1/service/validation.js";
 // For the emulation of releases.
 export { ruleGates, withFeatures } from "./features.js";

@@ -51,6 +51,7 @@ export {
   objectSubresource,
   scaleSubresource,
   specChanges,
+  specChangesStrictly,
   statusSubresource,
   withStatus,
 } from "./resource/define.js";

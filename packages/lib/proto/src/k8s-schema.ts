@@ -82,6 +82,8 @@ export interface K8sFieldEntry {
   readonly until?: string;
   /** The first and the last release in which it is required, or the only one. */
   readonly requiredIn?: readonly string[];
+  /** The last release in which `always` holds. */
+  readonly alwaysUntil?: string;
   /** The feature gate without which the API server drops it. */
   readonly gate?: string;
 }
@@ -93,6 +95,7 @@ export function loadSchemaTable(release: string = emulatedRelease()): K8sSchemaT
   for (const type of Object.values(table.types) as { fields: readonly K8sFieldEntry[] }[])
     type.fields = type.fields
       .filter(({ since, until }) => isWithin(since, until))
+      .map((field) => (field.alwaysUntil ? { ...field, always: release <= field.alwaysUntil } : field))
       .map((field) => (field.requiredIn ? { ...field, required: isWithin(field.requiredIn[0], field.requiredIn.at(-1)) } : field));
   return table;
 }

@@ -18,6 +18,8 @@ export function encodeContinueToken(revision: number, lastKey: string): string {
 /** Throws Error with upstream's text for tokens that are not ours. */
 export function decodeContinueToken(token: string): ContinueToken {
   let decoded: unknown;
+  const bad = token.length % 4 === 1 ? `${token.slice(0, -1)}!`.search(/[^\w-]/) : token.search(/[^\w-]/);
+  if (bad >= 0) throw new Error(`continue key is not valid: illegal base64 data at input byte ${bad}`);
   try {
     decoded = JSON.parse(base64urlDecode(token));
   } catch {

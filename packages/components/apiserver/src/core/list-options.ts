@@ -147,7 +147,7 @@ export function planList(options: ListOptions): ListPlan {
     return { from: "store", revision: token.revision, token };
   }
   if (options.resourceVersion === "") return { from: "cache", freshness: "consistent" };
-  const revision = requireRevision(options.resourceVersion, (why) => newBadRequest(`invalid resource version: ${why}`));
+  const revision = requireListRevision(options.resourceVersion);
   // A page of a version is exact unless the client says otherwise, as it was before resourceVersionMatch existed.
   const isLegacyExact = options.resourceVersionMatch === "" && options.limit > 0 && revision > 0;
   if (options.resourceVersionMatch === "Exact" || isLegacyExact) return { from: "store", revision, token: undefined };
@@ -161,6 +161,9 @@ export function requireRevision(text: string, refuse: (why: string) => Error = n
     `resourceVersion: Invalid value: ${JSON.stringify(text)}: strconv.ParseUint: parsing ${JSON.stringify(text)}: invalid syntax`,
   );
 }
+
+export const requireListRevision = (text: string): number =>
+  requireRevision(text, (why) => newBadRequest(`invalid resource version: ${why}`));
 
 export interface ListResult {
   readonly states: readonly CachedObject[];

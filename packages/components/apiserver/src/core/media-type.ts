@@ -93,7 +93,7 @@ function encodingOf(range: MediaRange, offer: Offer): Encoding | undefined {
 
 function transformOf(range: MediaRange, offer: Offer): Transform | undefined {
   const as = range.parameters.get("as");
-  if (as === undefined) return { as: "object" };
+  if (as === undefined) return range.parameters.has("g") || range.parameters.has("v") ? undefined : { as: "object" };
   const version = range.parameters.get("v") ?? "";
   if (!offer.transforms || range.parameters.get("g") !== "meta.k8s.io" || !metaVersions.has(version) || !transformNames.has(as))
     return undefined;

@@ -28,7 +28,8 @@ export async function applyObject(
     try {
       return await updateObject(context, call, update);
     } catch (error) {
-      if (!isAbsence(error, call) || call.endpoint.subresource !== undefined) throw error;
+      if (!isAbsence(error, call) || (call.endpoint.subresource !== undefined && !call.endpoint.declaration.allowCreateOnUpdate))
+        throw error;
     }
     const object = await appliedObject(context, call, undefined, request);
     if (object.metadata?.uid) throw newConflict(groupResourceOf(call), call.name, uidWithoutObject(object.metadata.uid));

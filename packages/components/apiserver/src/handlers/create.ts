@@ -1,10 +1,12 @@
 // POST of an object. Source: k8s.io/apiserver pkg/endpoints/handlers/create.go.
+
 import { type KubernetesObject, metadataOf, newBadRequest, wipeSystemMetadata } from "@lenj/apimachinery";
 import type { CachedObject } from "../core/cached-object.js";
 import { createStored } from "../registry/create.js";
 import { admitWrite } from "./admit.js";
 import { adoptNamespace } from "./body.js";
 import type { Call, WriteOptions } from "./call.js";
+import { decorated } from "./decorated.js";
 import type { HandlerContext } from "./handler-context.js";
 import { dropRepeatedOwners } from "./owner-references.js";
 
@@ -44,12 +46,13 @@ export async function createObject(
       await context.managedFields.onCreate(object, { call, options });
     },
   });
-  return createStored(context, call, object, {
+  const state = await createStored(context, call, object, {
     dryRun: options.dryRun,
     isUpdate: settled.isUpdate === true,
     validate: admitted.validate,
     needsManagedFields: settled.hasManagedFields === true,
   });
+  return decorated(call, state);
 }
 
 export function writeOptionsDocument(kind: string, options: WriteOptions): Record<string, unknown> {

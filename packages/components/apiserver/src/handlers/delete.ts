@@ -1,9 +1,11 @@
 // DELETE of one object and of collections. Source: k8s.io/apiserver pkg/endpoints/handlers/delete.go.
+
 import { type DeleteOptions, newForbidden, newInvalid, validateDeleteOptions } from "@lenj/apimachinery";
 import type { ListOptions, ListResult } from "../core/list-options.js";
 import { type DeleteResult, type Deletion, deleteEach, deleteStored } from "../registry/delete.js";
 import { admitWrite } from "./admit.js";
 import { type Call, groupResourceOf } from "./call.js";
+import { decorated } from "./decorated.js";
 import type { HandlerContext } from "./handler-context.js";
 import { listObjects } from "./list.js";
 
@@ -11,9 +13,8 @@ export async function deleteObject(context: HandlerContext, call: Call, options:
   const deletion = deletionOf(context, call, options);
   const refusal = call.endpoint.declaration.refusesDeletion?.(call.name);
   if (refusal !== undefined) throw newForbidden(groupResourceOf(call), call.name, refusal);
-  const result = await deleteStored(context, call, deletion);
-  warnOfDefaultPolicy(call, options);
-  return result;
+  const { state, isGone } = await deleteStored(context, call, deletion);
+  return { state: decorated(call, state), isGone };
 }
 
 /** Deletes everything that `select` finds; returns what was found. Admission sees each object, in a request without a name. */
@@ -26,13 +27,13 @@ export async function deleteCollection(
   const deletion = deletionOf(context, call, options);
   const found = await listObjects(context, call, select);
   await deleteEach(context, call, found.states, deletion);
-  warnOfDefaultPolicy(call, options);
   return found;
 }
 
 function deletionOf(context: HandlerContext, call: Call, options: DeleteOptions): Deletion {
   const errors = validateDeleteOptions(options);
   if (errors.length > 0) throw newInvalid({ group: "meta.k8s.io", kind: "DeleteOptions" }, "", errors);
+  warnOfDefaultPolicy(call, options);
   return {
     options,
     admit: async (oldObject, completed) => {

@@ -1,5 +1,5 @@
 // What a resource does beside writing its object: allocate an address, release a port, end in its own way.
-import type { DeleteOptions, DeleteOutcome, KubernetesObject, RequestContext } from "@lenj/apimachinery";
+import type { DeleteOptions, DeleteOutcome, KubernetesObject, RequestContext, ResourceDeclaration } from "@lenj/apimachinery";
 
 /** Called once after the write: with true when the object was stored, with false when the write failed or was a dry run. */
 export type FinishWrite = (committed: boolean) => Promise<void>;
@@ -8,6 +8,7 @@ export type FinishWrite = (committed: boolean) => Promise<void>;
 interface ExtensionCall {
   readonly namespace: string;
   readonly name: string;
+  readonly endpoint: { readonly declaration: ResourceDeclaration };
   readonly signal: AbortSignal;
 }
 

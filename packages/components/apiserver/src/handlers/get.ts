@@ -1,10 +1,11 @@
 import { newNotFound } from "@lenj/apimachinery";
 import type { CachedObject } from "../core/cached-object.js";
-import { requireRevision } from "../core/list-options.js";
+import { requireListRevision, requireRevision } from "../core/list-options.js";
 import type { ObjectStore } from "../resources/object-store.js";
 import { storeOf } from "../resources/served-resources.js";
 import { type Call, groupResourceOf, staleRevisionOf } from "./call.js";
 import { getComputed } from "./computed.js";
+import { decorated } from "./decorated.js";
 import type { HandlerContext } from "./handler-context.js";
 import { freshnessTimeoutMs, tooLargeResourceVersion } from "./list.js";
 
@@ -15,6 +16,8 @@ import { freshnessTimeoutMs, tooLargeResourceVersion } from "./list.js";
 export async function getObject(context: HandlerContext, call: Call, resourceVersion = ""): Promise<CachedObject> {
   if (call.endpoint.declaration.storage === undefined) return getComputed(context, call);
   const store = storeOf(call.endpoint.resource);
+  // Upstream has no watch cache for what expires, and its store words this as for a list.
+  if (resourceVersion !== "" && call.endpoint.declaration.storage.ttlSeconds !== undefined) requireListRevision(resourceVersion);
   const key = store.keyOf(call.namespace, call.name);
   const revision = staleRevisionOf(call, resourceVersion);
   let found: CachedObject | undefined;
@@ -22,7 +25,7 @@ export async function getObject(context: HandlerContext, call: Call, resourceVer
     found = (await store.listAt({ keyPrefix: key, limit: 1, revision }, call.signal)).states.find((state) => state.key === key);
   else found = store.cache.isReady ? await getFromCache(store, key, call, resourceVersion) : await store.get(key, call.signal);
   if (found === undefined) throw newNotFound(groupResourceOf(call), call.name);
-  return found;
+  return decorated(call, found);
 }
 
 /** One question to the store, how far it is, serves all reads that begin together. */

@@ -1,5 +1,6 @@
 // Lists: from the cache where it can show what is asked for, else page by page from the store.
 // Source: k8s.io/apiserver pkg/storage/cacher (delegation rules), pkg/storage/etcd3 GetList.
+
 import { newExpired, newResourceVersionTooLarge, type StatusError } from "@lenj/apimachinery";
 import type { Steps } from "@lenj/base";
 import type { Selection } from "../core/cache-event.js";
@@ -11,6 +12,7 @@ import type { ObjectStore } from "../resources/object-store.js";
 import { storeOf } from "../resources/served-resources.js";
 import { type Call, staleRevisionOf } from "./call.js";
 import { listComputed } from "./computed.js";
+import { decorated } from "./decorated.js";
 import type { HandlerContext } from "./handler-context.js";
 import { selectionOf } from "./selection.js";
 
@@ -24,6 +26,13 @@ const continueExpired =
   "The provided continue parameter is too old to display a consistent list result. You can start a new list without the continue parameter, or use the continue token in this response to retrieve the remainder of the results. Continuing with the provided token results in an inconsistent list - objects that were created, modified, or deleted between the time the first chunk was returned and now may show up in the list.";
 
 export async function listObjects(context: HandlerContext, call: Call, options: ListOptions): Promise<ListResult> {
+  const result = await listStored(context, call, options);
+  return call.endpoint.declaration.decorate === undefined
+    ? result
+    : { ...result, states: result.states.map((state) => decorated(call, state)) };
+}
+
+async function listStored(context: HandlerContext, call: Call, options: ListOptions): Promise<ListResult> {
   validateListOptions(options);
   if (call.endpoint.declaration.storage === undefined) return listComputed(context, call, options);
   const store = storeOf(call.endpoint.resource);

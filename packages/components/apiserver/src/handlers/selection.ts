@@ -67,8 +67,15 @@ function predicate(
 }
 
 function refuseUnknownFields(declaration: ResourceDeclaration, terms: Requirements): void {
+  const { scope, selectableFields, definition } = declaration;
+  // A built-in kind with fields of its own lists all that it has.
+  const hasNamespace = scope === "Namespaced" || selectableFields.length === 0 || definition !== undefined;
   for (const { field } of terms) {
-    if (field === "metadata.name" || field === "metadata.namespace" || declaration.selectableFields.some(({ label }) => label === field))
+    if (
+      field === "metadata.name" ||
+      (field === "metadata.namespace" && hasNamespace) ||
+      selectableFields.some(({ label }) => label === field)
+    )
       continue;
     throw newBadRequest(declaration.unknownFieldLabel(field));
   }

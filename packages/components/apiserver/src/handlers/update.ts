@@ -1,4 +1,5 @@
 // Replaces objects: PUT, and what patches end in. Source: k8s.io/apiserver pkg/endpoints/handlers/update.go.
+
 import { cloneRequest, isStatusError, type KubernetesObject, metadataOf } from "@lenj/apimachinery";
 import type { CachedObject } from "../core/cached-object.js";
 import { newStoragePreconditionFailed, preconditionText } from "../registry/preconditions.js";
@@ -7,6 +8,7 @@ import { type AdmittedWrite, admitWrite } from "./admit.js";
 import { checkName } from "./body.js";
 import type { Call, WriteOptions } from "./call.js";
 import { createObject, writeOptionsDocument } from "./create.js";
+import { decorated } from "./decorated.js";
 import type { HandlerContext } from "./handler-context.js";
 import { dropRepeatedOwners } from "./owner-references.js";
 
@@ -35,7 +37,7 @@ export async function replaceObject(
   options: WriteOptions,
 ): Promise<UpdateResult> {
   const request = replacementBy(call, body, options);
-  const mayCreate = call.endpoint.declaration.allowCreateOnUpdate && call.endpoint.subresource === undefined;
+  const mayCreate = call.endpoint.declaration.allowCreateOnUpdate;
   for (;;) {
     try {
       return await updateObject(context, call, request);
@@ -79,7 +81,7 @@ export async function updateObject(context: HandlerContext, call: Call, request:
       return { object, validate: (await admitUpdate(context, call, { object, old }, request)).validate };
     },
   });
-  return { state, isNew: false };
+  return { state: decorated(call, state), isNew: false };
 }
 
 /** Tracks the fields of `object` and runs mutating admission on it, in place. Both objects are of the endpoint's kind. */

@@ -3,6 +3,7 @@
 // A watch from before the cache's history joins the cache at its oldest revision at once. What the cache has for it waits in its queue
 // until the store's history up to that revision has been delivered, so nothing is missed or repeated, and no bookmark comes early.
 // Source: k8s.io/apiserver pkg/storage/cacher, pkg/endpoints/handlers/get.go, KEP-3157.
+
 import type { Timer } from "@lenj/base";
 import type { Selection } from "../core/cache-event.js";
 import { emptyListOptions, type ListOptions, requireRevision, validateListOptions } from "../core/list-options.js";
@@ -11,6 +12,7 @@ import { WatchGate } from "../request/interception.js";
 import type { ObjectStore } from "../resources/object-store.js";
 import { storeOf } from "../resources/served-resources.js";
 import { type Call, staleRevisionOf } from "./call.js";
+import { decorated } from "./decorated.js";
 import type { HandlerContext } from "./handler-context.js";
 import { freshnessTimeoutMs, listObjects, tooLargeResourceVersion } from "./list.js";
 import { selectionOf } from "./selection.js";
@@ -103,7 +105,8 @@ async function* stream(context: HandlerContext, call: Call, plan: WatchPlan): As
     if (call.intercepted !== undefined) context.interceptors.onWatch({ request: call.intercepted, ended, hold, end });
     if (isInPast) yield* pastItems(plan, start as number, oldestWatchable, gate);
     isInPast = false;
-    for (const item of watcher.initial) if (gate.isClear || (await gate.pass(item))) yield item;
+    for (const item of watcher.initial)
+      if (gate.isClear || (await gate.pass(item))) yield item.type === "BOOKMARK" ? item : { ...item, state: decorated(call, item.state) };
     for await (const item of watcher.queue) if (gate.isClear || (await gate.pass(item))) yield item;
     gate.throwIfFailed();
   } catch (error) {

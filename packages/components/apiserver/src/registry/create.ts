@@ -70,7 +70,7 @@ async function createOnce(
     for (const warning of await slicer.run(object, beforeCreateInSteps(declaration, object, requestContext), call.signal))
       call.warnings.add(warning);
     await validate(object);
-    completeAsRead(declaration, object);
+    completeAsRead(declaration, object, requestContext.dryRun);
     const store = storeOf(resource);
     const key = store.keyOf(call.namespace, object.metadata?.name ?? "");
     if (requestContext.dryRun) {
@@ -78,7 +78,8 @@ async function createOnce(
       return new CachedObject(key, 0, resource.codec.settle(asReadBack(call, object), declaration.gvk, true));
     }
     // Upstream finds it when it stores the object, so other errors come first and a dry run passes.
-    if (object.metadata?.resourceVersion && !isUpdate) throw newPlainError("resourceVersion should not be set on objects to be created");
+    if (/^0*[1-9]\d*$/.test(object.metadata?.resourceVersion ?? "") && !isUpdate)
+      throw newPlainError("resourceVersion should not be set on objects to be created");
     const created = await store.create(key, object, call.signal).catch((error: unknown) => {
       // As upstream, an object that fits only without its managed fields is stored without them.
       if (needsManagedFields || !isStorageError(error, "TOO_LARGE")) throw error;

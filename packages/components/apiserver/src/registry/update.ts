@@ -89,6 +89,8 @@ async function prepareUpdate(
   const { object, validate } = await update.propose(copy, old);
   checkVersion(call, object, old);
   const extension = subresource === undefined ? resource.extension : undefined;
+  // From here on, validating admission included, the old object is the one that a client would read.
+  if (subresource === undefined) Object.assign(old, declaration.decorate?.(old));
   const finish = (await extension?.beginUpdate?.(object, old, call, update.dryRun)) ?? nothingToFinish;
   try {
     const strategy = subresource?.strategy ?? declaration.strategy;
@@ -96,7 +98,7 @@ async function prepareUpdate(
     for (const warning of await slicer.run(object, steps, call.signal)) call.warnings.add(warning);
     keepTimesOfNoChange(object, old);
     await validate(object);
-    completeAsRead(declaration, object);
+    completeAsRead(declaration, object, update.dryRun);
     return { object, finish };
   } catch (error) {
     await finish(false);

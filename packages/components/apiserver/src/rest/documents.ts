@@ -8,7 +8,7 @@ import type { Registry } from "prom-client";
 import { type RemoteVersion, withRemoteDocuments, withRemoteGroups, withRemoteVersions } from "../aggregation/remote-group.js";
 import type { WellKnownDocument } from "../auth/ports.js";
 import { legacyAPIVersions, legacyGroupDocument, legacyGroupList, legacyResourceList } from "../core/discovery.js";
-import { jsonObject, negotiateDiscovery } from "../core/media-type.js";
+import { jsonObject, negotiate, negotiateDiscovery } from "../core/media-type.js";
 import { type BuildFacts, versionDocument } from "../core/version.js";
 import type { ServedResources } from "../resources/served-resources.js";
 import type { Exchange } from "./exchange.js";
@@ -56,7 +56,7 @@ export function createDocumentHandler(options: DocumentOptions): NonResourceHand
         which === "core"
           ? legacyAPIVersions(options.serverAddress())
           : withRemoteGroups(legacyGroupList(resources.groups.filter(({ name }) => name !== "")), options.remote());
-      return sendDocument(answer, 200, document, jsonObject, { vary: "Accept" });
+      return sendDiscovery(answer, document, { vary: "Accept" });
     }
     const { body, etag } = rendered(
       which === "core" ? resources.aggregated(which, wanted) : withRemote(resources.aggregated(which, wanted)),
@@ -92,7 +92,7 @@ export function createDocumentHandler(options: DocumentOptions): NonResourceHand
     if (options.remote().some(({ group }) => group === remoteGroup)) {
       const all = withRemoteGroups(legacyGroupList(options.resources().groups), options.remote()) as { groups: { name: string }[] };
       const group = all.groups.find(({ name }) => name === remoteGroup);
-      return done(sendDocument(answer, 200, { kind: "APIGroup", apiVersion: "v1", ...group }));
+      return done(sendDiscovery(answer, { kind: "APIGroup", apiVersion: "v1", ...group }));
     }
     return serveGroup(exchange, answer, options.resources());
   };
@@ -104,7 +104,7 @@ async function serveGroup(exchange: Exchange, answer: Answer, resources: ServedR
   if (segments[0] !== "apis") return false;
   const group = resources.group(segments[1] ?? "");
   if (group === undefined || group.name === "") return false;
-  if (segments.length === 2) return done(sendDocument(answer, 200, legacyGroupDocument(group)));
+  if (segments.length === 2) return done(sendDiscovery(answer, legacyGroupDocument(group)));
   if (segments.length === 3) return serveResourceList(answer, resources, group.name, segments[2] as string);
   return false;
 }
@@ -112,7 +112,7 @@ async function serveGroup(exchange: Exchange, answer: Answer, resources: ServedR
 async function serveResourceList(answer: Answer, resources: ServedResources, groupName: string, version: string): Promise<boolean> {
   const served = resources.group(groupName)?.versions.find((candidate) => candidate.version === version);
   if (served === undefined) return false;
-  return done(sendDocument(answer, 200, legacyResourceList(groupName, version, served.resources)));
+  return done(sendDiscovery(answer, legacyResourceList(groupName, version, served.resources)));
 }
 
 async function serveHealth(exchange: Exchange, health: HealthChecks): Promise<boolean> {
@@ -152,4 +152,9 @@ function rootPaths(options: DocumentOptions): string[] {
 async function done(work: Promise<void>): Promise<true> {
   await work;
   return true;
+}
+
+function sendDiscovery(answer: Answer, document: object, headers: Readonly<Record<string, string>> = {}): Promise<void> {
+  const form = negotiate(answer.exchange.header("accept"), { protobuf: false, transforms: false });
+  return sendDocument(answer, 200, document, form ?? jsonObject, headers);
 }

@@ -75,10 +75,8 @@ it.each<[string, string, object]>([
   expect(await outcome("POST", url, body)).toEqual(saying(message));
 });
 
-it.each<[string, object]>([
-  ["/apis/storage.k8s.io/v1/storageclasses", { provisioner: "a", parameters: {} }],
-  [`${core}/configmaps`, { immutable: true, binaryData: {} }],
-])("takes an empty map for a change of an immutable field of %s", async (url, fields) => {
+it("takes an empty map for a change of an immutable ConfigMap", async () => {
+  const [url, fields] = [`${core}/configmaps`, { immutable: true, binaryData: {} }];
   expect(await outcome("POST", url, { ...named(), ...fields })).toBe(201);
   expect(await outcome("PUT", `${url}/a`, { ...named(), ...fields })).toEqual(saying("immutable"));
   expect(await outcome("merge", `${url}/a`, named({ a: "b" }))).toBe(200);
@@ -160,4 +158,32 @@ describe("a pod", () => {
     const body = podOf({ securityContext: { appArmorProfile: { type: "Unconfined" } } }, { [appArmor]: "unconfined" });
     expect((await send("POST", `${core}/pods`, body)).headers).not.toHaveProperty("warning");
   });
+});
+
+it("hides the traffic policy of a Service that became an ExternalName, except from watches", async () => {
+  await send("POST", `${core}/services`, serviceOf("ClusterIP", [{ port: 1 }]));
+  const watch = server.front.watch(`${core}/services?watch=true`);
+  await send("GET", `${core}/services`);
+  const { document } = await send("merge", `${core}/services/a`, { spec: { type: "ExternalName", externalName: "a" } });
+  expect(document).not.toHaveProperty("spec.internalTrafficPolicy");
+  expect((await send("GET", `${core}/services`)).document).not.toHaveProperty("items.0.spec.internalTrafficPolicy");
+  await watch.stop();
+  expect(watch.events.at(-1)).toHaveProperty("object.spec.internalTrafficPolicy", "Cluster");
+});
+
+it("creates a Service by an update of its status", async () => {
+  expect(await outcome("PUT", `${core}/services/a/status`, serviceOf("ClusterIP", [{ port: 1 }]))).toBe(201);
+});
+
+it("prints a node's architecture after its kernel", async () => {
+  await send("POST", "/api/v1/nodes", { ...named(), status: { nodeInfo: { kernelVersion: "6", architecture: "amd64" } } });
+  const headers = { accept: "application/json;as=Table;g=meta.k8s.io;v=v1" };
+  expect((await server.front.request("GET", "/api/v1/nodes", { headers })).document).toHaveProperty("rows.0.cells.8", "6 (amd64)");
+});
+
+it("raises the generation of a NetworkPolicy for an empty map", async () => {
+  const url = "/apis/networking.k8s.io/v1/namespaces/default/networkpolicies";
+  const policy = { ...named(), spec: { podSelector: { matchLabels: {} } } };
+  await send("POST", url, policy);
+  expect((await send("PUT", `${url}/a`, policy)).document).toHaveProperty("metadata.generation", 2);
 });

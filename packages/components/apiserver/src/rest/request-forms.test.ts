@@ -1,5 +1,7 @@
 // Options, media types and mistakes of requests. Each expectation is what kube-apiserver does.
+
 import { builtinResources } from "@lenj/api";
+import { emulatedAPI } from "../emulation/index.js";
 import { RecordedServer } from "../testing/recorded-admission.js";
 import { startTestAssembly } from "../testing/test-assembly.js";
 import { TestFront } from "../testing/test-front.js";
@@ -25,6 +27,13 @@ it.each<[string, string, number, Record<string, string>?, object?]>([
   ["GET", `${core}/pods?fieldSelector=spec.host%3Da`, 200],
   ["GET", "/api/v1/watch/namespaces/default/configmaps/a?fieldSelector=metadata.name%3Db", 400],
   ["GET", "/api/v1/watch/configmaps?sendInitialEvents=true&resourceVersionMatch=NotOlderThan", 422],
+  ["GET", "/api/v1/nodes?fieldSelector=metadata.namespace%3Da", 400],
+  ["GET", "/api/v1/namespaces?fieldSelector=name%3Da", 400],
+  ["POST", maps, 201, {}, { metadata: { name: "c", resourceVersion: "0" } }],
+  ["HEAD", `${maps}/a`, 405],
+  ["GET", `${core}/bindings/a`, 404],
+  ["GET", `${maps}?watch=true`, 406, { accept: "application/yaml" }],
+  ["GET", maps, 406, { accept: "application/json;g=meta.k8s.io;v=v1" }],
   ["GET", maps, 406, as("PartialObjectMetadata")],
   ["GET", `${maps}/a`, 406, as("PartialObjectMetadataList")],
   ["PUT", `${maps}/a`, 500, {}, { metadata: { name: "a", resourceVersion: "x" } }],
@@ -52,6 +61,28 @@ it("stores no selfLink, and tracks the fields of a new object that resets its ow
   const { document } = await server.send("POST", maps, { metadata: { name: "c", managedFields: [{}] }, data: { a: "b" } });
   expect(document).toHaveProperty("metadata.managedFields.length", 1);
   expect((await server.send("merge", `${maps}/c`, { metadata: { selfLink: "/c" } })).document).toEqual(document);
+});
+
+it("drops a map with a directive if there is nothing to merge it into", async () => {
+  const body = { data: { $patch: "replace", a: "b" } };
+  expect((await server.front.request("PATCH", `${maps}/a`, { headers: strategic, body })).document).not.toHaveProperty("data");
+});
+
+it("allocates a cluster IP with leading zeros as 1.35", async () => {
+  await using test = await startTestAssembly({ declarations: emulatedAPI({ release: "1.35", gates: {} }, {}).declarations });
+  const create = async (name: string, clusterIP: string): Promise<number> =>
+    (
+      await new TestFront(test).request("POST", `${core}/services`, {
+        body: { metadata: { name }, spec: { clusterIP, ports: [{ port: 1 }] } },
+      })
+    ).code;
+  expect([await create("a", "10.96.0.011"), await create("b", "10.96.0.11")]).toEqual([201, 422]);
+});
+
+it("serves discovery as YAML", async () => {
+  expect(String((await server.front.request("GET", "/apis/apps/v1", { headers: { accept: "application/yaml" } })).bytes)).toMatch(
+    /^kind: APIResourceList$/m,
+  );
 });
 
 it("streams no lists as 1.33", async () => {

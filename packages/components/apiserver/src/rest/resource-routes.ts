@@ -1,5 +1,5 @@
 // Resource requests: from method, path and body to the handlers, and from their results to an answer.
-import { newBadRequest, newDeleteSuccess, newMethodNotSupported, queryBoolean } from "@lenj/apimachinery";
+import { type KubernetesObject, newBadRequest, newDeleteSuccess, newMethodNotSupported, queryBoolean } from "@lenj/apimachinery";
 import { parseListOptions } from "../core/list-options.js";
 import { actOn } from "../handlers/act.js";
 import { decodeBody } from "../handlers/body.js";
@@ -67,7 +67,10 @@ async function serveCreate({ context, call, exchange, answer }: ResourceRequest)
   const options = writeOptions(exchange, "CreateOptions", call);
   const body = await readObjectBody(context, exchange);
   const object = await context.slicer.stage(body, () => decodeBody(call, body, declaration.gvk, options));
-  if (declaration.storage === undefined) return sendDocument(answer, 201, await actOn(context, call, object, options), representation);
+  if (declaration.storage === undefined) {
+    const result: KubernetesObject = await actOn(context, call, object, options);
+    return sendDocument(answer, 201, result.kind === "Status" ? result : context.codec.settle(result, declaration.gvk), representation);
+  }
   await sendState(answer, 201, declaration, await createObject(context, call, object, options), representation);
 }
 

@@ -168,7 +168,10 @@ export async function sendStatus(answer: Answer, status: Status): Promise<void> 
   const headers = retryAfter === undefined ? {} : { "retry-after": String(retryAfter) };
   const offered = negotiate(exchange.header("accept"), { protobuf: true, transforms: false });
   // For a client that accepts no form of a Status, upstream writes JSON past the audit log.
-  if (offered === undefined) return sendBytes(answer, status.code, jsonObject, [encodeDocument(status, jsonObject, false)], headers);
+  if (offered === undefined) {
+    answer.audit.responseStatus({ code: status.code } as Status);
+    return sendBytes(answer, status.code, jsonObject, [encodeDocument(status, jsonObject, false)], headers);
+  }
   await sendDocument(answer, status.code, status, offered, headers);
 }
 

@@ -19,9 +19,9 @@ export function checkRoute(request: RequestInfo, method: string, endpoint: Endpo
     throw isCustom || name !== "" ? unknownPath() : methodNotAllowed();
   // What a server behind a proxy is asked is its own affair: OPTIONS, for one.
   if (subresource?.name === "proxy") return;
-  if (parts.length > 3 && !isCustom) throw unknownPath();
+  if (!isCustom && (parts.length > 3 || (name !== "" && !declaration.verbs.includes("get")))) throw unknownPath();
   const isMisplaced = subresource === undefined && (name === "" ? verb === "update" || verb === "patch" : verb === "create");
-  if (!isCustom && isMisplaced) throw methodNotAllowed();
+  if (!isCustom && (isMisplaced || method === "HEAD")) throw methodNotAllowed();
   checkVerb(endpoint, verb || method.toLowerCase());
   const problems = nameIsPathSegment(name, false);
   if (problems.length > 0) throw newBadRequest(`Name parameter invalid: ${JSON.stringify(name)}: ${problems.join(";")}`);

@@ -1,3 +1,4 @@
+import { newNotAcceptable } from "@lenj/apimachinery";
 import { parseListOptions } from "../core/list-options.js";
 import type { WatchItem } from "../core/watch-cache.js";
 import type { ResourceRequest } from "../handlers/handler-context.js";
@@ -9,10 +10,11 @@ import { includeObjectOf, isExpected, representationFor, statusOf } from "./resp
 export async function serveWatch({ context, call, exchange, answer }: ResourceRequest): Promise<void> {
   const { declaration } = call.endpoint;
   const representation = representationFor(answer, declaration.gvk, true);
+  if (representation.encoding === "yaml")
+    throw newNotAcceptable(["application/json;stream=watch", "application/vnd.kubernetes.protobuf;stream=watch"]);
   const encoder = createWatchEncoder({
     declaration,
-    // There is no stream of YAML documents.
-    representation: representation.encoding === "yaml" ? { ...representation, encoding: "json" } : representation,
+    representation,
     includeObject: representation.transform.as === "Table" ? includeObjectOf(exchange) : "Metadata",
     codec: context.codec,
     nowMs: answer.nowMs,

@@ -34,8 +34,8 @@ async function serveParent(resource: ResourceRequest): Promise<void> {
     return sendState(answer, 200, declaration, await getObject(context, call, exchange.query.get("resourceVersion") ?? ""), representation);
   const options = writeOptions(exchange, "UpdateOptions", call);
   const object = decodeBody(call, await readObjectBody(context, exchange), declaration.gvk, options);
-  const { state } = await replaceObject(context, call, object, options);
-  await sendState(answer, 200, declaration, state, representation);
+  const { state, isNew } = await replaceObject(context, call, object, options);
+  await sendState(answer, isNew ? 201 : 200, declaration, state, representation);
 }
 
 async function serveScale({ context, call, request, exchange, answer }: ResourceRequest): Promise<void> {

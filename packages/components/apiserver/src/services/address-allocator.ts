@@ -54,11 +54,8 @@ export class AddressAllocator {
     const parsed = parseIP(address);
     const ranges = this.tools.ranges.of(this.family);
     if (parsed === undefined || !ranges.some((range) => range.family === parsed.family && isUsable(range, parsed.value))) {
-      const valid = ranges.map(({ text }) => text).join(", ");
-      throw new AllocationError(
-        "OUT_OF_RANGE",
-        `the provided network does not match the current range: provided IP is not in the valid range. The range of valid IPs is ${valid}`,
-      );
+      const outside = `the provided IP (${address}) is not in the valid range. The range of valid IPs is ${ranges[0]?.text}`;
+      throw new AllocationError("OUT_OF_RANGE", dryRun ? outside : "the provided network does not match the current range");
     }
     const name = formatIP(parsed.value, parsed.family);
     if (this.tools.reader.get(ipAddresses, undefined, name) !== undefined || (!dryRun && !(await this.#create(name, owner)))) {

@@ -1,24 +1,31 @@
 // Which IP families a Service gets. Source: pkg/registry/core/service/storage/alloc.go (initIPFamilyFields).
-import { validateClusterIPs } from "@lenj/api";
 import { type FieldError, field, semanticEqual } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { type IPFamily, parseIP } from "../core/ip-range.js";
 
 type Spec = corev1.ServiceSpec;
 
+/** Without StrictIPCIDRValidation, the parts of an IPv4 address may have leading zeros. */
+export const canonicalIP = (address: string): string => (address.includes(":") ? address : address.replace(/\b0+(?=\d)/g, ""));
+
 /** Fills in `ipFamilyPolicy` and `ipFamilies`, or returns why it cannot. `served` has the cluster's primary family first. */
-export function chooseFamilies(spec: Spec, before: Spec | undefined, served: readonly IPFamily[]): FieldError[] {
+export function chooseFamilies(
+  spec: Spec,
+  before: Spec | undefined,
+  served: readonly IPFamily[],
+  validate: () => FieldError[],
+): FieldError[] {
   if (spec.clusterIP && (spec.clusterIPs ?? []).length === 0) spec.clusterIPs = [spec.clusterIP];
   // Such a Service has only the endpoints that somebody gives it, of any family.
   const isManual = spec.clusterIP === "None" && Object.keys(spec.selector ?? {}).length === 0;
   spec.ipFamilyPolicy ??= isManual ? "RequireDualStack" : "SingleStack";
-  const malformed = validateClusterIPs(spec);
+  const malformed = validate();
   if (malformed.length > 0) return malformed;
   const isSingle = spec.ipFamilyPolicy === "SingleStack";
   const errors = isSingle ? keepOneFamily(spec, before) : checkNoRelease(spec, before);
   const families = [...(spec.ipFamilies ?? [])];
   for (const [position, address] of (spec.clusterIPs ?? []).entries()) {
-    const family = parseIP(address)?.family;
+    const family = parseIP(canonicalIP(address))?.family;
     if (family === undefined || position < families.length) continue;
     if (served.includes(family)) families.push(family);
     else errors.push(field.invalid(`spec.clusterIPs[${position}]`, spec.clusterIPs, `${family} is not configured on this cluster`));

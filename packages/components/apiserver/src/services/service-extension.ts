@@ -10,6 +10,7 @@ import {
   newInternalError,
   newInvalid,
   newPlainError,
+  type ResourceDeclaration,
 } from "@lenj/apimachinery";
 import type { Logger } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -17,7 +18,7 @@ import { parseIP } from "../core/ip-range.js";
 import type { DirectWriter } from "../handlers/direct-writer.js";
 import type { FinishWrite, ResourceExtension } from "../handlers/extension.js";
 import { type AddressAllocator, type AddressOwner, AllocationError } from "./address-allocator.js";
-import { chooseFamilies } from "./ip-families.js";
+import { canonicalIP, chooseFamilies } from "./ip-families.js";
 import type { PortAllocator } from "./port-allocator.js";
 
 export interface ServiceAllocators {
@@ -34,11 +35,16 @@ export function createServiceExtension(
   allocators: ServiceAllocators,
   { writer, logger }: { readonly writer: Pick<DirectWriter, "deleteAlong">; readonly logger: Logger },
 ): ResourceExtension {
-  const run = async (object: KubernetesObject, old: KubernetesObject | undefined, dryRun: boolean): Promise<FinishWrite> => {
+  const run = async (
+    object: KubernetesObject,
+    old: KubernetesObject | undefined,
+    dryRun: boolean,
+    { strategy }: ResourceDeclaration,
+  ): Promise<FinishWrite> => {
     const service = object as corev1.Service;
     const transaction = new Allocation(allocators, service, (old as corev1.Service | undefined)?.spec, dryRun);
     try {
-      await transaction.take();
+      await transaction.take(() => strategy.validateEarly?.(object) ?? []);
     } catch (error) {
       await transaction.finish(false);
       throw error;
@@ -46,8 +52,8 @@ export function createServiceExtension(
     return (committed) => transaction.finish(committed);
   };
   return {
-    beginCreate: (object, _call, dryRun) => run(object, undefined, dryRun),
-    beginUpdate: (object, old, _call, dryRun) => run(object, old, dryRun),
+    beginCreate: (object, { endpoint }, dryRun) => run(object, undefined, dryRun, endpoint.declaration),
+    beginUpdate: (object, old, { endpoint }, dryRun) => run(object, old, dryRun, endpoint.declaration),
     afterDelete: async (object) => {
       const { metadata: { namespace = "", name = "" } = {}, spec } = object as corev1.Service;
       // Whoever wrote them. The Service is gone already, so a failure is not the client's.
@@ -71,7 +77,7 @@ class Allocation {
     private readonly dryRun: boolean,
   ) {}
 
-  async take(): Promise<void> {
+  async take(validate: () => FieldError[]): Promise<void> {
     const spec = (this.service.spec ??= {});
     if (this.before !== undefined) keepServiceAllocations(this.service, { spec: this.before });
     if (spec.type === "ExternalName") return;
@@ -79,6 +85,7 @@ class Allocation {
       spec,
       this.before,
       this.allocators.addresses.map(({ family }) => family),
+      validate,
     );
     if (errors.length > 0) throw newInvalid(kind, this.service.metadata?.name ?? "", errors);
     await this.#takeAddresses(spec);
@@ -110,7 +117,7 @@ class Allocation {
       const wanted = spec.clusterIPs?.[position];
       // Validation refuses to replace an address: nothing is taken for that.
       const isReplaced = wanted !== undefined && this.before?.type !== "ExternalName" && Boolean(this.before?.clusterIPs?.[position]);
-      if (wanted !== undefined && (isReplaced || held.includes(wanted))) addresses.push(wanted);
+      if (wanted !== undefined && (isReplaced || held.includes(canonicalIP(wanted)))) addresses.push(wanted);
       else addresses.push(await this.#takeAddress(allocator, wanted, { owner, position }));
     }
     spec.clusterIPs = addresses;
@@ -126,8 +133,8 @@ class Allocation {
       const address =
         wanted === undefined || wanted === ""
           ? await allocator.takeAny(about.owner, this.dryRun)
-          : (await allocator.take(wanted, about.owner, this.dryRun), wanted);
-      if (!this.dryRun) this.#taken.addresses.push(address);
+          : (await allocator.take(canonicalIP(wanted), about.owner, this.dryRun), wanted);
+      if (!this.dryRun) this.#taken.addresses.push(canonicalIP(address));
       return address;
     } catch (error) {
       if (!(error instanceof AllocationError)) throw error;
@@ -198,7 +205,7 @@ const needsHealthCheck = (spec: Spec | undefined): boolean => spec?.type === "Lo
 export function addressesOf(spec: Spec | undefined): string[] {
   if (spec === undefined || spec.type === "ExternalName") return [];
   const all = spec.clusterIPs ?? (spec.clusterIP ? [spec.clusterIP] : []);
-  return all.filter((address) => address !== "" && address !== "None");
+  return all.filter((address) => address !== "" && address !== "None").map(canonicalIP);
 }
 
 export function portsOf(spec: Spec | undefined): number[] {

@@ -67,19 +67,6 @@ export function differenceBelow(a: FieldSet, b: FieldSet): FieldSet {
   });
 }
 
-/** The part of `set` that lies on or below one of the paths of names; "*" stands for any element. */
-export function within(set: FieldSet, paths: readonly (readonly string[])[]): FieldSet {
-  const out: MutableFieldSet = {};
-  for (const element in set) {
-    const rests = paths.filter(([first]) => first === "*" || fieldElement(first ?? "") === element).map(([, ...rest]) => rest);
-    if (element === "." || rests.length === 0) continue;
-    const node = set[element] as FieldSet;
-    const kept = rests.some((rest) => rest.length === 0) ? node : nodeOf(isMember(node), within(node, rests));
-    if (kept !== undefined) out[element] = kept;
-  }
-  return out;
-}
-
 function combine(a: FieldSet, b: FieldSet, pair: (left: FieldSet, right: FieldSet | undefined) => FieldSet | undefined): MutableFieldSet {
   const out: MutableFieldSet = {};
   for (const element in a) {

@@ -16,6 +16,11 @@ export function isGivenEmpty<T extends object>(owner: T | undefined, field: keyo
   return (owner as Marked | undefined)?.[givenEmpty]?.includes(field) === true;
 }
 
+/** At any depth. */
+export function hasGivenEmpty(value: unknown): boolean {
+  return typeof value === "object" && value !== null && (givenEmpty in value || Object.values(value).some(hasGivenEmpty));
+}
+
 /** As cloneJSON, but the copy has the marks. */
 export function cloneRequest<T>(value: T): T {
   if (typeof value !== "object" || value === null) return value;

@@ -2,7 +2,7 @@
 //
 // Owns:  the directives ($patch, $retainKeys, $setElementOrder/…, $deleteFromPrimitiveList/…) and list merging.
 // Not:   which field has which strategy (the schema, through the port below).
-// S1. Directives never reach the result.
+// S1. `$patch` never reaches the result. Other directives do, as upstream, inside a value that has nothing to merge into.
 // S2. A list item keeps its identity by merge key; items that the patch does not name keep their order among themselves.
 // Source: k8s.io/apimachinery pkg/util/strategicpatch.
 import { formatGoValue } from "../meta/go-value.js";
@@ -61,6 +61,8 @@ function mergeField(original: JSONObject, key: string, value: JSONValue, field: 
     setKey(original, key, field?.strategies.includes("replace") ? dropDirectives(value) : mergeObject(present, value, field?.child));
   } else if (Array.isArray(present) && Array.isArray(value) && field?.strategies.includes("merge")) {
     original[key] = mergeList(present, value, field);
+  } else if (isDirective(value)) {
+    delete original[key];
   } else {
     setKey(original, key, dropDirectives(value));
   }
@@ -182,20 +184,14 @@ function removePrimitives(original: JSONObject, name: string, values: JSONValue)
   if (Array.isArray(present) && Array.isArray(values)) original[name] = present.filter((item) => !values.includes(item));
 }
 
-/** A value of the patch that becomes part of the object as it stands: without directives and without nulls. */
+const isDirective = (value: JSONValue): boolean => isJSONObject(value) && Object.hasOwn(value, directive);
+
+/** A value of the patch with nothing to merge into. An object with a `$patch` goes as a whole, and other directives stay as unknown fields. */
 function dropDirectives(value: JSONValue): JSONValue {
-  if (Array.isArray(value)) {
-    return value
-      .filter((item) => !isJSONObject(item) || !Object.hasOwn(item, directive) || item[directive] === "merge")
-      .map(dropDirectives);
-  }
+  if (Array.isArray(value)) return value.filter((item) => !isDirective(item)).map(dropDirectives);
   if (!isJSONObject(value)) return value;
-  if (value[directive] === "delete") return {};
   const kept: JSONObject = {};
-  for (const [key, item] of Object.entries(value)) {
-    if (key === directive || key === retainKeys || key.startsWith(setElementOrder) || key.startsWith(deleteFromPrimitiveList)) continue;
-    if (item !== null) setKey(kept, key, dropDirectives(item));
-  }
+  for (const [key, item] of Object.entries(value)) if (item !== null && !isDirective(item)) setKey(kept, key, dropDirectives(item));
   return kept;
 }
 

@@ -92,8 +92,7 @@ export function* beforeCreateInSteps<T extends KubernetesObject>(
 }
 
 /** After validating admission: gives an object what upstream's storage gives it whenever it reads it. */
-export function completeAsRead<T extends KubernetesObject>(declaration: ResourceDeclaration<T>, object: T): void {
-  delete metadataOf(object).selfLink;
+export function completeAsRead<T extends KubernetesObject>(declaration: ResourceDeclaration<T>, object: T, dryRun = false): void {
+  if (!dryRun) delete metadataOf(object).selfLink;
   if (declaration.definition === undefined) declaration.defaults(object);
-  declaration.decorate?.(object);
 }

@@ -36,6 +36,8 @@ export interface UpdateStrategy<T extends KubernetesObject = KubernetesObject> {
 
 export interface ResourceStrategy<T extends KubernetesObject = KubernetesObject> extends UpdateStrategy<T> {
   prepareForCreate?(object: T, context: RequestContext): void;
+  /** The part of validation that the server runs before it allocates anything. */
+  validateEarly?(object: T): FieldError[];
   validateCreate?(object: T, context: RequestContext): FieldError[];
   warningsOnCreate?(object: T, context: RequestContext): string[];
 }
@@ -125,8 +127,8 @@ export interface ResourceDeclaration<T extends KubernetesObject = KubernetesObje
   readonly needsQualifiedFinalizers?: boolean;
   /** Sets every default that a stored or submitted object may lack. Idempotent. */
   defaults(object: T): void;
-  /** Takes away what admission sees, and a response does not show. */
-  decorate?(object: T): void;
+  /** A copy without what is stored but not shown, if the object has anything of that kind. */
+  decorate?(object: T): KubernetesObject | undefined;
   /** Defaults that make sense for new objects only (a Pod's enableServiceLinks is not one; a generated selector is). */
   readonly strategy: ResourceStrategy<T>;
   readonly selectableFields: readonly SelectableField<T>[];

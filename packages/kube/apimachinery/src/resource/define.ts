@@ -1,4 +1,5 @@
 import { semanticEqual } from "../meta/equality.js";
+import { hasGivenEmpty } from "../meta/given-empty.js";
 import type { GroupVersionKind, KubernetesObject } from "../meta/object.js";
 import { defaultTable } from "../table/columns.js";
 import { nameIsDNSSubdomain } from "../validation/names.js";
@@ -55,7 +56,7 @@ export function defineResource<T extends KubernetesObject>(spec: ResourceSpec<T>
   };
 }
 
-/** The wording of the core group. */
+/** The wording of most kinds that have selectable fields. */
 export function coreUnknownFieldLabel(label: string): string {
   return `field label not supported: ${label}`;
 }
@@ -63,6 +64,11 @@ export function coreUnknownFieldLabel(label: string): string {
 /** Everything but metadata and status counts as desired state. */
 export function specChanges(object: KubernetesObject, old: KubernetesObject): boolean {
   return !semanticEqual(desiredState(object), desiredState(old));
+}
+
+/** For the kinds that upstream compares as Go values: an empty list or map differs from the absent one that is stored. */
+export function specChangesStrictly(object: KubernetesObject, old: KubernetesObject): boolean {
+  return specChanges(object, old) || hasGivenEmpty(desiredState(object));
 }
 
 function desiredState(object: KubernetesObject): Record<string, unknown> {

@@ -106,7 +106,7 @@ class DecodePass {
     if (isUnset) {
       if (this.fillDefaults && field.default !== undefined) result = cloneJSON(field.default);
       if (field.presence === "non-zero" && isZero(field.schema, result)) {
-        if (this.collectUnknown && typeof result === "object") markGivenEmpty(out, field.name);
+        if (this.collectUnknown && (typeof result === "object" || field.schema.type === "bytes")) markGivenEmpty(out, field.name);
         return;
       }
     }

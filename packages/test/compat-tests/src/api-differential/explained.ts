@@ -6,6 +6,8 @@ interface Explanation {
   readonly reason: string;
   /** Default: all. */
   readonly releases?: RegExp;
+  /** Only where both servers find the object invalid. */
+  readonly isOfCauses?: true;
   /** Each pair is matched against the request's id and the finding's signature. */
   readonly cases: readonly (readonly [request: RegExp, signature: RegExp])[];
 }
@@ -23,20 +25,8 @@ const explanations: readonly Explanation[] = [
     cases: [[/./, /^verdict: upstream 500 , Lenj 4\d\d /]],
   },
   {
-    reason: "Lenj reads an empty optional list or map as absent. Upstream does so for protobuf, and tells them apart in JSON",
-    cases: [
-      [/\.(ports|resizePolicy|restartPolicyRules|claims|policies|sharedCounters) =\[\]$/, /^cause only upstream/],
-      [/^StorageClass\S+ \S+ (update|patch|apply) parameters( =\{\}|\.sample omit)$/, /^cause only upstream/],
-      [/[. ](binaryData|dependencies)( =\{\}|\.sample omit)$/, /^cause only upstream/],
-      [/^PersistentVolumeClaim\S+ \S+ (update|patch|apply) spec\.resources\.requests =\{\}$/, /^cause only Lenj: spec FieldValueForbidden/],
-      [/ spec\.overhead( =\{\}| add|\.memory omit)$/, /^verdict: upstream 403/],
-      [/(caBundle =""|matchLabels\.sample omit|conversionReviewVersions =\[\])$/, /^object: metadata\.(managedFields|generation)/],
-      [/ (update|patch|apply)(\/status)? \S+ =(\[\]|\{\})$/, /^object: metadata\.(managedFields|generation)/],
-    ],
-  },
-  {
-    reason: "A dry run does not check or allocate node ports upstream. Lenj answers as for the real write",
-    cases: [[/^Service\S+ \S+ create spec\.(healthCheckNodePort|ports duplicate)/, /^cause only .*(healthCheckNodePort|nodePort) /]],
+    reason: "In managedFields, upstream tells an empty list or map inside an atomic value from an absent one",
+    cases: [[/ \S+( =(\[\]|\{\}|"")|\.sample omit)$/, /^object: metadata\.managedFields/]],
   },
   {
     reason: "Both refuse the request. Lenj checks the right to admin access in admission, so only once the claim is valid",
@@ -78,19 +68,6 @@ const explanations: readonly Explanation[] = [
     ],
   },
   {
-    reason: "Upstream shows an absent creationTimestamp as null",
-    releases: /33/,
-    cases: [
-      [/./, /^object: (\S+\.)?metadata\.creationTimestamp$/],
-      [/./, /^object: metadata\.managedFields\S+f:metadata\.(f:creationTimestamp|\.)$/],
-    ],
-  },
-  {
-    reason: "Upstream shows the absent devices of a ResourceSlice as null",
-    releases: /34/,
-    cases: [[/^ResourceSlice/, /^object: (spec\.devices|metadata\.managedFields\S+f:spec\.f:devices)$/]],
-  },
-  {
     reason: "Upstream gives owners to fields that the endpoint does not write",
     releases: /3[345]/,
     cases: [[/^ServiceCIDR|^ResourceClaim\S+ \S+ \w+\/status (metadata|everything)$/, /^object: metadata\.managedFields/]],
@@ -100,17 +77,43 @@ const explanations: readonly Explanation[] = [
     cases: [[/^TokenReview\S+ \S+ create status/, /^object: status\.(user|audiences)/]],
   },
   {
-    reason: "Upstream makes a pod with `resources: {}` BestEffort whatever its containers request. Lenj goes by the containers",
-    cases: [[/^Pod\S+ resources create spec\.resources add$/, /^object: status\.qosClass$/]],
+    reason: "Both refuse the object. Upstream later changed the type or the path of this cause, and Lenj reports it as 1.36 does",
+    releases: /3[34]/,
+    isOfCauses: true,
+    cases: [
+      [/^Pod\./, /: status\.resourceClaimStatuses\[\]\.resourceClaimName FieldValueInvalid$/],
+      [/^PersistentVolumeClaim/, /: status\.allocatedResourceStatus(es)? /],
+      [/^CronJob/, /\.onPodConditions\[\]\.status FieldValue(Required|NotSupported)$/],
+      [/^HorizontalPodAutoscaler/, /: spec\.maxReplicas FieldValueRequired$/],
+      [/^Job/, /: status\.startTime FieldValue(Required|Invalid)$/],
+      [/^StorageClass/, /: (provisioner|parameters|reclaimPolicy|volumeBindingMode) FieldValue(Forbidden|Invalid)$/],
+      [/^VolumeAttachment/, /: spec\.attacher FieldValue(Invalid|TooLong)$/],
+      [/^RuntimeClass/, /: (handler|scheduling\.tolerations\S+) /],
+      [/^PriorityLevelConfiguration/, /: spec\.(limited\.limitResponse\.)?type FieldValue(Required|NotSupported)$/],
+      [/^Resource(Claim|Slice)/, /\[\](\.(name|uid|deviceID))? FieldValueDuplicate$/],
+      [/^ResourceClaim/, /\.(match|distinct)Attribute FieldValue(Required|Invalid)$/],
+      [/^ResourceSlice/, /: spec\.devices\[\]\.(attributes|capacity)(\[.*\])? FieldValue(Required|Invalid)$/],
+    ],
+  },
+  {
+    reason: "Both refuse the object. Upstream also reported what follows from the first mistake, and Lenj stops there as 1.36 does",
+    releases: /3[34]/,
+    isOfCauses: true,
+    cases: [
+      [/./, /^cause only upstream: \S+\.(driver|drivers\[\]\.name) FieldValueInvalid$/],
+      [/^Pod\./, /^cause only upstream: spec\.topologySpreadConstraints\[\]\.matchLabelKeys\[\] FieldValueInvalid$/],
+      [/^ResourceClaim\S* \S+ (update|patch|apply) spec/, /^cause only upstream: (spec\.)+devices\./],
+      [/^ResourceClaim\S* \S+ create \S+\.firstAvailable/, /^cause only upstream: \S+\.firstAvailable\[\]\./],
+    ],
   },
 ];
 
 /** Why a difference is intended; undefined when it is not. */
 export function explain(requestID: string, finding: Finding, release: string = kubernetesRelease): string | undefined {
-  if (finding.isRejectedByBoth && release !== kubernetesRelease)
-    return `Both reject the object, and Lenj lists the causes as ${kubernetesRelease} does`;
   return explanations.find(
-    ({ cases, releases = /./ }) =>
-      releases.test(release) && cases.some(([request, signature]) => request.test(requestID) && signature.test(finding.signature)),
+    ({ cases, releases = /./, isOfCauses }) =>
+      releases.test(release) &&
+      (!isOfCauses || finding.isRejectedByBoth) &&
+      cases.some(([request, signature]) => request.test(requestID) && signature.test(finding.signature)),
   )?.reason;
 }

@@ -1,5 +1,5 @@
 // Mutating and validating webhook configurations differ in one field.
-import { age, column, defineResource, defineTable, name, type ResourceDeclaration } from "@lenj/apimachinery";
+import { age, column, defineResource, defineTable, name, type ResourceDeclaration, specChangesStrictly } from "@lenj/apimachinery";
 import type { admissionregistrationv1 } from "@lenj/proto/k8s";
 import { reservingStaticNames } from "./static-names.js";
 import { validateWebhooks } from "./webhook-validation.js";
@@ -17,6 +17,7 @@ export const defineWebhookConfiguration = <
     storageVersionHash,
     categories: ["api-extensions"],
     hasGeneration: true,
+    generationChanges: specChangesStrictly,
     allowUnconditionalUpdate: false,
     defaults({ webhooks }) {
       for (const webhook of webhooks ?? []) {

@@ -5,7 +5,6 @@ import {
   type FieldError,
   FieldPath,
   forbidden,
-  immutableMessage,
   invalid,
   isDNS1123Subdomain,
   isGivenEmpty,
@@ -153,7 +152,9 @@ export function validateStorageClass(object: storagev1.StorageClass, old?: stora
     ...checkOptionalOneOf(reclaimPolicy || undefined, FieldPath.of("reclaimPolicy"), ["Delete", "Retain"]),
     ...checkOptionalOneOf(volumeBindingMode, FieldPath.of("volumeBindingMode"), ["Immediate", "WaitForFirstConsumer"]),
     ...validateTopologies(allowedTopologies ?? [], FieldPath.of("allowedTopologies")),
-    ...(old !== undefined && isGivenEmpty(object, "parameters") ? [invalid("parameters", {}, immutableMessage)] : []),
+    ...(old !== undefined && isGivenEmpty(object, "parameters") && !hasFeature("storageClassParametersMayBeEmpty")
+      ? [forbidden("parameters", "updates to parameters are forbidden.")]
+      : []),
     ...(old === undefined ? [] : fixed.flatMap((field) => validateImmutable(object[field], old[field], FieldPath.of(field)))),
   ];
 }

@@ -23,8 +23,7 @@ export const podSpec = { containers: [container], nodeSelector: { twin: "$ns" } 
 export const claimSpec = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } };
 export const withImage = (image: string): Fields => ({ spec: { template: { spec: { containers: [{ ...container, image }] } } } });
 
-/** Upstream would keep the traffic policy of the earlier type in its storage, and hide it. */
-export const external = { type: "ExternalName", externalName: "example.com", internalTrafficPolicy: null };
+export const external = { type: "ExternalName", externalName: "example.com" };
 
 const selector = { matchLabels: labels };
 const template = { metadata: { labels }, spec: podSpec };

@@ -38,6 +38,7 @@ export const job = defineResource<batchv1.Job>({
   }),
   subresources: [statusSubresource(gvk, { validateUpdate: validateJobStatus })],
   selectableFields: [{ label: "status.successful", value: ({ status }) => String(status?.succeeded ?? 0) }],
+  unknownFieldLabel: (label) => `field label "${label}" not supported for Job`,
   table: defineTable<batchv1.Job>([
     name,
     [column("Status"), formatStatus],

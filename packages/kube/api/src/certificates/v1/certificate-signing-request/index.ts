@@ -1,6 +1,7 @@
 import {
   age,
   column,
+  coreUnknownFieldLabel,
   defineResource,
   defineTable,
   formatHumanDuration,
@@ -60,6 +61,7 @@ export const certificateSigningRequest = defineResource<CSR>({
     }),
   ],
   selectableFields: [{ label: "spec.signerName", value: ({ spec }) => spec?.signerName ?? "" }],
+  unknownFieldLabel: coreUnknownFieldLabel,
   table: defineTable<CSR>([
     name,
     age,

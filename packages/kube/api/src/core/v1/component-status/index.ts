@@ -1,4 +1,4 @@
-import { column, coreUnknownFieldLabel, defineResource, defineTable, name } from "@lenj/apimachinery";
+import { column, defineResource, defineTable, name } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 
 const verdicts: Readonly<Record<string, string>> = { True: "Healthy", False: "Unhealthy" };
@@ -12,7 +12,6 @@ export const componentStatus = defineResource<corev1.ComponentStatus>({
   verbs: ["get", "list"],
   storage: null,
   singular: "componentstatus",
-  unknownFieldLabel: coreUnknownFieldLabel,
   deprecationWarning: "v1 ComponentStatus is deprecated in v1.19+",
   table: defineTable<corev1.ComponentStatus>([
     name,

@@ -1,4 +1,4 @@
-import { age, column, coreUnknownFieldLabel, defineResource, defineTable, name } from "@lenj/apimachinery";
+import { age, column, defineResource, defineTable, name } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { validateConfigMap, validateConfigMapUpdate } from "./validation.js";
 
@@ -9,7 +9,6 @@ export const configMap = defineResource<corev1.ConfigMap>({
   scope: "Namespaced",
   storageVersionHash: "qFsyl6wFWjQ=",
   strategy: { validateCreate: validateConfigMap, validateUpdate: validateConfigMapUpdate },
-  unknownFieldLabel: coreUnknownFieldLabel,
   table: defineTable<corev1.ConfigMap>([
     name,
     [

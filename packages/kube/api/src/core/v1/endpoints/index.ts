@@ -1,7 +1,6 @@
 import {
   age,
   column,
-  coreUnknownFieldLabel,
   defineResource,
   defineTable,
   type FieldError,
@@ -38,7 +37,6 @@ export const endpoints = defineResource<corev1.Endpoints>({
     validateUpdate: (object, old) => (semanticEqual(object.subsets, old.subsets) ? [] : validate(object)),
     ...alwaysWarnings(warningsOf),
   },
-  unknownFieldLabel: coreUnknownFieldLabel,
   deprecationWarning: "v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice",
   table: defineTable<corev1.Endpoints>([name, [column("Endpoints"), formatEndpoints], age]),
 });

@@ -35,7 +35,10 @@ export const event = defineResource<corev1.Event>({
     ],
     [column("Type"), ({ type }) => type ?? ""],
     [column("Reason"), ({ reason }) => reason ?? ""],
-    [column("Object"), ({ involvedObject }) => `${(involvedObject?.kind ?? "").toLowerCase()}/${involvedObject?.name ?? ""}`],
+    [
+      column("Object"),
+      ({ involvedObject }) => (involvedObject?.kind ?? "").toLowerCase() + (involvedObject?.name ? `/${involvedObject.name}` : ""),
+    ],
     [column("Subobject", { wide: true }), ({ involvedObject }) => involvedObject?.fieldPath ?? ""],
     [
       column("Source", { wide: true }),
@@ -44,7 +47,7 @@ export const event = defineResource<corev1.Event>({
     ],
     [column("Message"), ({ message }) => (message ?? "").trim()],
     [column("First Seen", { wide: true }), (object, nowMs) => formatAge(object.firstTimestamp || object.eventTime, nowMs)],
-    [column("Count", { wide: true }), ({ series, count }) => String(series?.count ?? (count || 1))],
+    [column("Count", { wide: true }), ({ series, count }) => series?.count ?? (count || 1)],
     [{ ...nameColumn, priority: 1 }, ({ metadata }) => metadata?.name ?? ""],
   ]),
 });

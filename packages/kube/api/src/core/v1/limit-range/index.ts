@@ -1,4 +1,4 @@
-import { coreUnknownFieldLabel, defaultTable, defineResource, generateUID } from "@lenj/apimachinery";
+import { defaultTable, defineResource, generateUID } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { setLimitRangeDefaults } from "./defaults.js";
 import { validateLimitRange } from "./validation.js";
@@ -16,6 +16,5 @@ export const limitRange = defineResource<corev1.LimitRange>({
     validateCreate: validateLimitRange,
     validateUpdate: (object) => validateLimitRange(object),
   },
-  unknownFieldLabel: coreUnknownFieldLabel,
   table: defaultTable,
 });

@@ -67,10 +67,7 @@ export const namespace = defineResource<corev1.Namespace>({
       },
     }),
   ],
-  selectableFields: [
-    { label: "status.phase", value: ({ status }) => status?.phase ?? "" },
-    { label: "name", value: ({ metadata }) => metadata?.name ?? "" },
-  ],
+  selectableFields: [{ label: "status.phase", value: ({ status }) => status?.phase ?? "" }],
   unknownFieldLabel: coreUnknownFieldLabel,
   returnsDeletedObject: true,
   table: defineTable<corev1.Namespace>([

@@ -65,7 +65,7 @@ export const node = defineResource<corev1.Node>({
     [column("Internal-IP", { wide: true }), (object) => addressOf(object, "InternalIP")],
     [column("External-IP", { wide: true }), (object) => addressOf(object, "ExternalIP")],
     [column("OS-Image", { wide: true }), ({ status }) => status?.nodeInfo?.osImage || "<unknown>"],
-    [column("Kernel-Version", { wide: true }), ({ status }) => status?.nodeInfo?.kernelVersion || "<unknown>"],
+    [column("Kernel-Version", { wide: true }), formatKernel],
     [column("Container-Runtime", { wide: true }), ({ status }) => status?.nodeInfo?.containerRuntimeVersion || "<unknown>"],
   ]),
 });
@@ -74,6 +74,11 @@ function formatStatus({ spec, status }: corev1.Node): string {
   const ready = status?.conditions?.find((condition) => condition.type === "Ready");
   const text = ready === undefined ? "Unknown" : ready.status === "True" ? "Ready" : "NotReady";
   return spec?.unschedulable === true ? `${text},SchedulingDisabled` : text;
+}
+
+function formatKernel({ status }: corev1.Node): string {
+  const { kernelVersion, architecture } = status?.nodeInfo ?? {};
+  return `${kernelVersion || "<unknown>"}${architecture ? ` (${architecture})` : ""}`;
 }
 
 const rolePrefix = "node-role.kubernetes.io/";

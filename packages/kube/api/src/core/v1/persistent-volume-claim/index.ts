@@ -1,14 +1,4 @@
-import {
-  age,
-  column,
-  coreUnknownFieldLabel,
-  defineResource,
-  defineTable,
-  FieldPath,
-  name,
-  statusSubresource,
-  withStatus,
-} from "@lenj/apimachinery";
+import { age, column, defineResource, defineTable, FieldPath, name, statusSubresource, withStatus } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { formatAccessModes } from "../../../table/cells.js";
 import { linkDataSources, setClaimDefaults } from "./defaults.js";
@@ -39,7 +29,6 @@ export const persistentVolumeClaim = defineResource<corev1.PersistentVolumeClaim
     warningsOnUpdate: claimWarnings,
   }),
   subresources: [statusSubresource(gvk, { validateUpdate: validateClaimStatus })],
-  unknownFieldLabel: coreUnknownFieldLabel,
   returnsDeletedObject: true,
   table: defineTable<corev1.PersistentVolumeClaim>([
     name,

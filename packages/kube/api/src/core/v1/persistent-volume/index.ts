@@ -1,7 +1,6 @@
 import {
   age,
   column,
-  coreUnknownFieldLabel,
   defineResource,
   defineTable,
   FieldPath,
@@ -41,7 +40,6 @@ export const persistentVolume = defineResource<corev1.PersistentVolume>({
     ...alwaysWarnings(warningsOf),
   }),
   subresources: [statusSubresource<corev1.PersistentVolume>(gvk, { prepareForUpdate: stampPhase })],
-  unknownFieldLabel: coreUnknownFieldLabel,
   returnsDeletedObject: true,
   table: defineTable<corev1.PersistentVolume>([
     name,

@@ -1,4 +1,4 @@
-import { column, coreUnknownFieldLabel, defineResource, defineTable, FieldPath, formatLabels, name } from "@lenj/apimachinery";
+import { column, defineResource, defineTable, FieldPath, formatLabels, name } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { containerImages, containerNames } from "../../../table/cells.js";
 import { specWarnings } from "../../../validation/warnings.js";
@@ -21,7 +21,6 @@ export const podTemplate = defineResource<corev1.PodTemplate>({
     validateUpdate: validate,
     ...specWarnings(({ template }: corev1.PodTemplate) => podTemplateWarnings(template, templatePath)),
   },
-  unknownFieldLabel: coreUnknownFieldLabel,
   returnsDeletedObject: true,
   table: defineTable<corev1.PodTemplate>([
     name,

@@ -51,7 +51,8 @@ export function validateResize(pod: corev1.Pod, old: corev1.Pod): FieldError[] {
         forbidden(isInit ? at : specPath, `only cpu and memory resources ${isInit ? "for init or sidecar containers " : ""}are mutable`),
       );
   }
-  return errors;
+  const isAllowed = errors.length > 0 || isOwn || semanticEqual(spec.resources, oldSpec.resources);
+  return isAllowed ? errors : [forbidden(specPath, "only cpu and memory resources are mutable")];
 }
 
 function validateOwnResources(spec: corev1.PodSpec, old: corev1.PodSpec): FieldError[] {

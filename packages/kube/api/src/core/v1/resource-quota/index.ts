@@ -1,4 +1,4 @@
-import { age, column, coreUnknownFieldLabel, defineResource, defineTable, name, statusSubresource, withStatus } from "@lenj/apimachinery";
+import { age, column, defineResource, defineTable, name, statusSubresource, withStatus } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { roundResourceList } from "../resources/amounts.js";
 import { quotaWarnings, validateQuota, validateQuotaStatus, validateQuotaUpdate } from "./validation.js";
@@ -16,7 +16,6 @@ export const resourceQuota = defineResource<corev1.ResourceQuota>({
   },
   strategy: withStatus({ validateCreate: validateQuota, validateUpdate: validateQuotaUpdate, warningsOnCreate: quotaWarnings }),
   subresources: [statusSubresource(gvk, { validateUpdate: validateQuotaStatus })],
-  unknownFieldLabel: coreUnknownFieldLabel,
   returnsDeletedObject: true,
   table: defineTable<corev1.ResourceQuota>([
     name,

@@ -1,4 +1,4 @@
-import { actionSubresource, age, coreUnknownFieldLabel, defineResource, defineTable, FieldPath, name } from "@lenj/apimachinery";
+import { actionSubresource, age, defineResource, defineTable, FieldPath, name } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { annotationWarnings } from "../../../validation/warnings.js";
 
@@ -15,7 +15,6 @@ export const serviceAccount = defineResource<corev1.ServiceAccount>({
     warningsOnUpdate: (account, old) => (warningsOf(old).length === 0 ? warningsOf(account) : []),
   },
   subresources: [actionSubresource("token", { group: "authentication.k8s.io", version: "v1", kind: "TokenRequest" }, ["create"], true)],
-  unknownFieldLabel: coreUnknownFieldLabel,
   returnsDeletedObject: true,
   table: defineTable<corev1.ServiceAccount>([name, age]),
 });

@@ -14,7 +14,7 @@ import { setServiceDefaults } from "./defaults.js";
 import { balancerWarnings, setIPModes, validateServiceStatus } from "./load-balancer-status.js";
 import { dropUnused } from "./strategy.js";
 import { serviceTable } from "./table.js";
-import { validateService, validateServiceUpdate } from "./validation.js";
+import { validateClusterIPs, validateService, validateServiceUpdate } from "./validation.js";
 import { serviceWarnings } from "./warnings.js";
 
 const gvk = { group: "", version: "v1", kind: "Service" } as const;
@@ -31,8 +31,9 @@ export const service = defineResource<corev1.Service>({
   allowCreateOnUpdate: true,
   validateName: (name, isPrefix) => (hasFeature("RelaxedServiceNameValidation") ? nameIsDNSLabel : nameIsDNS1035Label)(name, isPrefix),
   defaults: setServiceDefaults,
-  decorate({ spec }) {
-    if (spec?.type === "ExternalName") delete spec.internalTrafficPolicy;
+  decorate(object) {
+    const { internalTrafficPolicy, ...spec } = object.spec ?? {};
+    return spec.type === "ExternalName" && internalTrafficPolicy !== undefined ? { ...object, spec } : undefined;
   },
   strategy: withStatus({
     prepareForCreate({ spec }) {
@@ -43,6 +44,7 @@ export const service = defineResource<corev1.Service>({
       dropUnused(object, old);
       if (object.spec?.type !== "LoadBalancer") object.status = { ...object.status, loadBalancer: {} };
     },
+    validateEarly: ({ spec = {} }) => validateClusterIPs(spec),
     validateCreate: validateService,
     validateUpdate: validateServiceUpdate,
     ...alwaysWarnings(serviceWarnings),

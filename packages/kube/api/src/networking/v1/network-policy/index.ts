@@ -1,4 +1,4 @@
-import { age, column, defineResource, defineTable, formatLabelSelector, name } from "@lenj/apimachinery";
+import { age, column, defineResource, defineTable, formatLabelSelector, name, specChangesStrictly } from "@lenj/apimachinery";
 import type { networkingv1 } from "@lenj/proto/k8s";
 import { alwaysWarnings } from "../../../validation/warnings.js";
 import { policyWarnings, validateNetworkPolicy } from "./validation.js";
@@ -12,6 +12,7 @@ export const networkPolicy = defineResource<networkingv1.NetworkPolicy>({
   storageVersionHash: "YpfwF18m1G8=",
   shortNames: ["netpol"],
   hasGeneration: true,
+  generationChanges: specChangesStrictly,
   defaults({ spec }) {
     if (spec === undefined) return;
     for (const rule of [...(spec.ingress ?? []), ...(spec.egress ?? [])]) for (const port of rule.ports ?? []) port.protocol ??= "TCP";

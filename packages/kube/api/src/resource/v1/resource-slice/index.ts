@@ -27,6 +27,7 @@ export const resourceSlice = defineResource<resourcev1.ResourceSlice>({
     { label: "spec.nodeName", value: ({ spec }) => spec?.nodeName ?? "" },
     { label: "spec.driver", value: ({ spec }) => spec?.driver ?? "" },
   ],
+  unknownFieldLabel: (label) => `field label not supported for resource.k8s.io/v1, Kind=ResourceSlice: ${label}`,
   table: defineTable<resourcev1.ResourceSlice>([
     name,
     [column("Node"), ({ spec }) => spec?.nodeName ?? ""],
