@@ -17,6 +17,7 @@ import {
 import {
   type ApplyEndpoint,
   applyConfiguration,
+  checkType,
   differenceBelow,
   isTypeMismatch,
   readOwners,
@@ -68,8 +69,12 @@ export class ManagedFieldsTracker {
   async apply(live: KubernetesObject | undefined, { call, options, config, force }: ApplyRequest): Promise<KubernetesObject> {
     const request = { manager: options.fieldManager, time: this.#now(), force };
     try {
-      return await this.#withVersions(call, (endpoint) => applyConfiguration(endpoint, live, config, request));
+      return await this.#withVersions(call, (endpoint) => {
+        if (live !== undefined && isCustom(call)) checkLive(endpoint, live);
+        return applyConfiguration(endpoint, live, config, request);
+      });
     } catch (error) {
+      if (error instanceof ConversionMisfit) throw newPlainError(`failed to convert new object: ${error.message}`);
       if (error instanceof ConversionFailed) throw error.cause;
       if (!isTypeMismatch(error)) throw error;
       throw newPlainError(`failed to create typed patch object (${describe(config)}): ${error.message}`);
@@ -81,6 +86,8 @@ export class ManagedFieldsTracker {
     const mark = { manager: options.fieldManager, time: this.#now() };
     let entries: ManagedFieldsEntry[] = [];
     try {
+      // Decoding has checked the types of built-in kinds. Upstream forgets all owners of an object that does not fit.
+      if (isCustom(call) && speaksOwnKind(call)) checkContent(object, this.#endpointOf(call).shape);
       entries = await this.#withVersions(call, (endpoint) => trackUpdate(endpoint, { old, next: object }, mark));
     } catch (error) {
       // Elements without a name: validation will say so, if it minds. A webhook that cannot convert stops no write either.
@@ -149,7 +156,13 @@ export class ManagedFieldsTracker {
     const converted = answer ?? resource.convert({ ...object.value } as KubernetesObject, kind, call.signal);
     if (converted instanceof Promise) throw new ConversionPending(question(), converted);
     const value = { ...converted, apiVersion } as unknown as Typed["value"];
-    return { value, shape: resource.codec.applyType(kind).shape };
+    const { shape } = resource.codec.applyType(kind);
+    try {
+      if (isCustom(call)) checkContent(converted, shape);
+    } catch (error) {
+      throw new ConversionMisfit((error as Error).message);
+    }
+    return { value, shape };
   }
 }
 
@@ -166,6 +179,29 @@ class ConversionPending extends Error {
 }
 
 class ConversionFailed extends Error {}
+
+/** The conversion left a field that the other version does not declare, or not with that type. */
+class ConversionMisfit extends ConversionFailed {}
+
+const isCustom = ({ endpoint }: Call): boolean => endpoint.declaration.definition !== undefined;
+
+function checkContent({ metadata: _metadata, ...content }: KubernetesObject, shape: Typed["shape"]): void {
+  checkType({ value: content as Typed["value"], shape }, { allowsDuplicates: true });
+}
+
+/** Before an apply, upstream converts the live custom resource to the version of each owner. */
+function checkLive({ subresource, shape, versions }: ApplyEndpoint, live: KubernetesObject): void {
+  const owners = live.metadata?.managedFields ?? [];
+  if (subresource === "scale" && owners.length === 0)
+    throw newPlainError(
+      "failed to create manager for existing fields: failed to convert live object (/; autoscaling/v1, Kind=Scale) to proper version: request to convert CR to an invalid group/version: autoscaling/v1",
+    );
+  try {
+    for (const { apiVersion = "" } of owners) versions.convert({ value: live as Typed["value"], shape }, apiVersion);
+  } catch (error) {
+    throw error instanceof ConversionMisfit ? newPlainError(error.message) : error;
+  }
+}
 
 function writtenBy({ resetFields = [] }: UpdateStrategy = {}): Written {
   const reset = setOfFields(resetFields);

@@ -75,7 +75,7 @@ async function createOnce(
     const key = store.keyOf(call.namespace, object.metadata?.name ?? "");
     if (requestContext.dryRun) {
       if ((await store.get(key, call.signal)) !== undefined) throw newAlreadyExists(groupResourceOf(call), object.metadata?.name ?? "");
-      return new CachedObject(key, 0, resource.codec.settle(asReadBack(call, object), declaration.gvk, true));
+      return new CachedObject(key, 0, resource.codec.settle(await asReadBack(call, object), declaration.gvk, true));
     }
     // Upstream finds it when it stores the object, so other errors come first and a dry run passes.
     if (/^0*[1-9]\d*$/.test(object.metadata?.resourceVersion ?? "") && !isUpdate)
@@ -93,9 +93,12 @@ async function createOnce(
   }
 }
 
-/** A custom resource with the defaults that its strategy removed: every read adds them, the default of `status` among them. */
-function asReadBack({ endpoint: { declaration, resource } }: Call, object: KubernetesObject): KubernetesObject {
-  return declaration.definition === undefined ? object : resource.codec.normalize(object, declaration.gvk).object;
+/** For a dry run: a custom resource after its way through the stored version, which prunes and adds defaults. */
+export async function asReadBack(
+  { endpoint: { declaration, resource }, signal }: Call,
+  object: KubernetesObject,
+): Promise<KubernetesObject> {
+  return declaration.definition === undefined ? object : storeOf(resource).rehearse(object, signal);
 }
 
 /** Says so if the name is taken by an object that is terminating. */

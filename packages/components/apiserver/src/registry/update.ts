@@ -20,6 +20,7 @@ import type { RegistryContext, Validate } from "../handlers/handler-context.js";
 import { keepTimesOfNoChange } from "../handlers/managed-fields.js";
 import type { Change, ChangeResult } from "../resources/object-store.js";
 import { storeOf } from "../resources/served-resources.js";
+import { asReadBack } from "./create.js";
 import { newStoragePreconditionFailed, preconditionText } from "./preconditions.js";
 
 export interface StoredUpdate {
@@ -70,7 +71,8 @@ export async function updateStored(context: RegistryContext, call: Call, update:
     if (isCommitted) return state;
     if (change === "removed") await extension?.afterDelete?.(state.object);
     // The object was never stored, so it keeps the resourceVersion on which it was based.
-    return new CachedObject(key, baseRevision, resource.codec.settle(planned, declaration.gvk, true));
+    const shown = update.dryRun ? await asReadBack(call, planned) : planned;
+    return new CachedObject(key, baseRevision, resource.codec.settle(shown, declaration.gvk, true));
   } finally {
     await settle(isCommitted);
   }
