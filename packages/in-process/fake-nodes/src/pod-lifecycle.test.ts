@@ -37,17 +37,16 @@ it("starts a container again that its probe had killed, though it ended with 0",
 it("is not ready from the moment its probe fails, while the worker waits for another container's hook", async () => {
   const { node, pass, run, status } = await startNode(() => ({
     startsAfterMs: 0,
-    containers: { app: { fails: { probe: "readiness", afterMs: 5_000 } } },
+    containers: { app: { fails: { probe: "readiness", afterMs: 15_000 } }, slow: { exit: { afterMs: 11_000, code: 1 } } },
   }));
-  await run({
-    containers: [
-      { ...app, readinessProbe: probe },
-      { name: "slow", image: "web:1", lifecycle: { postStart: { sleep: { seconds: 20 } } } },
-    ],
-  });
-  await pass(3_000);
-  expect(await status()).toMatchObject({ ready: true });
+  const slow = { name: "slow", image: "tool:1", lifecycle: { postStart: { sleep: { seconds: 10 } } } };
+  await run({ containers: [{ ...app, readinessProbe: probe }, slow] });
   await pass(5_000);
+  // The containers of one sync are reported together.
+  expect((await status())?.state?.waiting?.reason).toBe("ContainerCreating");
+  await pass(9_000);
+  expect(await status()).toMatchObject({ ready: true });
+  await pass(4_000);
   expect(await status()).toMatchObject({ ready: false });
   await node.close();
 });
@@ -167,8 +166,8 @@ it("signals a container when its preStop hook has ended", async () => {
 
 it.each([
   [0, [false, true]],
-  [5, [false, true, false]],
-])("tells its address with its first container, or after a second (a hook of %i s)", async (seconds, areAddresses) => {
+  [5, [false, false, true]],
+])("tells its address only with its containers, and its sandbox after a second (a hook of %i s)", async (seconds, areAddresses) => {
   const { client, node, pass, run } = await startNode(() => ({ startsAfterMs: 0 }));
   await run({ containers: [{ ...app, lifecycle: { postStart: { sleep: { seconds } } } }] });
   await pass(6_000);

@@ -134,12 +134,8 @@ export class PodSyncer {
     const reportLater = (state: PodRuntimeState): void => {
       delayedReport ??= ports.clock.after(statusDelayMs, () => input.onProgress(waiting, state));
     };
-    const onProgress = (): void => {
-      delayedReport?.cancel();
-      input.onProgress(waiting);
-    };
     if (isReplacing) reportLater(runtime);
-    const starting = this.#start(plan, { ...input, runtime, onProgress, reportLater }, volumes, waiting);
+    const starting = this.#start(plan, { ...input, runtime, reportLater }, volumes, waiting);
     const dueMs = await starting.finally(() => delayedReport?.cancel());
     return { waiting, retryAtMs: dueMs === undefined ? retryAtMs : earliest(retryAtMs, dueMs) };
   }
@@ -188,7 +184,8 @@ export class PodSyncer {
     if (plan.createSandbox !== undefined) {
       await this.#createSandbox(pod, config, signal);
       runtime = await ports.observer.observe(podUID(pod), signal);
-      input.reportLater(runtime);
+      // The address is reported with the containers, when all of them have been tried.
+      input.reportLater({ ...runtime, sandboxes: runtime.sandboxes.map((sandbox) => ({ ...sandbox, ips: [] })) });
     }
     const sandbox = runtime.sandboxes[0];
     if (sandbox === undefined || plan.start.length === 0) return undefined;
@@ -233,7 +230,6 @@ export class PodSyncer {
             : wallNowMs + Math.ceil(Math.max(failure.retryAtMs - ports.clock.monotonicMs(), 0)),
         );
       }
-      if (failure === undefined) input.onProgress(waiting);
     }
     // A sidecar that runs calls for the next step at once.
     return plan.start.some(({ name, role }) => role === "sidecar" && !waiting.has(name)) ? ports.clock.wallMs() : retryAtMs;
