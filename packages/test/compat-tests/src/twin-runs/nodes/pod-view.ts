@@ -95,6 +95,11 @@ export function isMoving(witness: Witness): boolean {
       state.running === undefined
         ? lastMs(name, "BackOff") >= Date.parse((state.terminated ?? lastState?.terminated)?.finishedAt ?? "")
         : lastMs(name, "Killing") > Date.parse(state.running.startedAt ?? "");
+    const isBeingStarted = ({ name, state = {}, lastState }: corev1.ContainerStatus): boolean =>
+      state.running === undefined &&
+      lastMs(name, "Pulled") >
+        Math.max(lastMs(name, "Failed"), Date.parse((state.terminated ?? lastState?.terminated)?.finishedAt ?? "") || 0);
+    if (statuses.some(isBeingStarted)) return true;
     const isStarting = statuses.every(({ state }) => /^(ContainerCreating|PodInitializing)$/.test(state?.waiting?.reason ?? ""));
     if (statuses.every(({ state }) => state?.terminated !== undefined)) return true;
     return isStarting ? !events.some(({ reason }) => reason?.startsWith("Failed")) : statuses.some(isPending);
