@@ -88,7 +88,8 @@ export function parseRequestInfo(method: string, path: string, query: URLSearchP
 
   if (name === "" && verb === "get") {
     verb = queryBoolean(query, "watch") ? "watch" : "list";
-    name = nameInFieldSelector(query.get("fieldSelector") ?? "");
+    // Options that cannot be read select nothing.
+    if (/^([+-]?\d+)?$/.test(query.get("limit") ?? "")) name = nameInFieldSelector(query.get("fieldSelector") ?? "");
   }
   if (name === "" && verb === "delete") verb = "deletecollection";
   return {

@@ -27,11 +27,13 @@ export function checkWriteOptions(raw: RawWriteOptions, kind: WriteOptionsKind, 
     }
   }
   if (utf8Length(raw.fieldManager) > fieldManagerLengthMax) errors.push(field.tooLong("fieldManager", fieldManagerLengthMax));
-  else if (!/^[\P{C}]*$/u.test(raw.fieldManager))
-    errors.push(field.invalid("fieldManager", raw.fieldManager, "should only contain printable characters"));
+  for (const { 0: character, index } of raw.fieldManager.matchAll(/\p{C}/gu)) {
+    const code = (character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, "0");
+    errors.push(field.invalid("fieldManager", raw.fieldManager, `invalid character U+${code} (at position ${index})`));
+  }
   if (raw.dryRun.some((value) => value !== "All")) errors.push(field.notSupported("dryRun", raw.dryRun, ["All"]));
   if (raw.fieldValidation !== "" && !validations.has(raw.fieldValidation)) {
-    errors.push(field.notSupported("fieldValidation", raw.fieldValidation, ["Ignore", "Strict", "Warn"]));
+    errors.push(field.notSupported("fieldValidation", raw.fieldValidation, ["", "Ignore", "Strict", "Warn"]));
   }
   if (errors.length > 0) throw newInvalid({ group: "meta.k8s.io", kind }, "", errors);
   return {

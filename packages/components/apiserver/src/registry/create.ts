@@ -63,8 +63,9 @@ async function createOnce(
   { validate, needsManagedFields, isUpdate }: Creation,
   requestContext: RequestContext,
 ): Promise<CachedObject> {
-  const { declaration, resource } = call.endpoint;
-  const finish = (await resource.extension?.beginCreate?.(object, call, requestContext.dryRun)) ?? nothingToFinish;
+  const { declaration, resource, subresource } = call.endpoint;
+  const extension = subresource === undefined ? resource.extension : undefined;
+  const finish = (await extension?.beginCreate?.(object, call, requestContext.dryRun)) ?? nothingToFinish;
   let isCommitted = false;
   try {
     for (const warning of await slicer.run(object, beforeCreateInSteps(declaration, object, requestContext), call.signal))

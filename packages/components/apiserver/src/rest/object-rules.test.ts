@@ -84,9 +84,11 @@ it("takes an empty map for a change of an immutable ConfigMap", async () => {
 
 it("keeps the system's priority classes", async () => {
   const url = "/apis/scheduling.k8s.io/v1/priorityclasses";
-  await send("POST", url, { ...named({}, "system-node-critical"), value: 2_000_001_000 });
+  const critical = { ...named({}, "system-node-critical"), value: 2_000_001_000 };
+  expect(await outcome("POST", url, { ...critical, globalDefault: true })).toEqual(saying("must be false"));
+  await send("POST", url, critical);
   expect(await outcome("DELETE", `${url}/system-node-critical`)).toEqual(saying("cannot be deleted"));
-  expect(await outcome("merge", `${url}/system-node-critical`, { globalDefault: true })).toEqual(saying("must be false"));
+  expect(await outcome("merge", `${url}/system-node-critical`, { globalDefault: true })).toBe(200);
 });
 
 it.each<[object, string[]]>([
@@ -171,8 +173,10 @@ it("hides the traffic policy of a Service that became an ExternalName, except fr
   expect(watch.events.at(-1)).toHaveProperty("object.spec.internalTrafficPolicy", "Cluster");
 });
 
-it("creates a Service by an update of its status", async () => {
-  expect(await outcome("PUT", `${core}/services/a/status`, serviceOf("ClusterIP", [{ port: 1 }]))).toBe(201);
+it("creates a Service by an update of its status, without an address", async () => {
+  const { code, document } = await send("PUT", `${core}/services/a/status`, serviceOf("ClusterIP", [{ port: 1 }]));
+  expect(code).toBe(201);
+  expect(document).not.toHaveProperty("spec.clusterIP");
 });
 
 it("prints a node's architecture after its kernel", async () => {

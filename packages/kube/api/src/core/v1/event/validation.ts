@@ -57,7 +57,11 @@ export function validateEventUpdate(event: corev1.Event, old: corev1.Event): Fie
     ...validateEvent(event, "reportingController"),
     ...validateSeries(event.series),
     ...fixedFields.flatMap((field) =>
-      validateImmutable(event[field], old[field], FieldPath.of(field === "reportingComponent" ? "reportingController" : field)),
+      validateImmutable(
+        event[field] ?? (typeof old[field] === "string" ? "" : undefined),
+        old[field],
+        FieldPath.of(field === "reportingComponent" ? "reportingController" : field),
+      ),
     ),
   ];
 }

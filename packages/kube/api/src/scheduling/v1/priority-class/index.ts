@@ -34,7 +34,7 @@ export const priorityClass = defineResource<schedulingv1.PriorityClass>({
   strategy: {
     validateCreate: validate,
     validateUpdate: (object, old) => [
-      ...validate({ ...object, preemptionPolicy: old.preemptionPolicy }),
+      ...validate({ ...object, globalDefault: false, preemptionPolicy: old.preemptionPolicy }),
       ...((object.value ?? 0) === (old.value ?? 0) ? [] : [forbidden("value", "may not be changed in an update.")]),
       ...validateImmutable(object.preemptionPolicy, old.preemptionPolicy, FieldPath.of("preemptionPolicy")),
     ],
