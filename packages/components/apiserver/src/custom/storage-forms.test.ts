@@ -213,3 +213,24 @@ it("does not serve a definition in a version of a built-in group", async () => {
   await until(() => hasCondition(`${definitions}/plans.${group}`, "Established=True InitialNamesAccepted"));
   expect((await front.request("GET", `/apis/${group}/v1/plans`)).code).toBe(404);
 });
+
+describe("a field that only one version declares", () => {
+  beforeEach(() => define(versionOf("v1", { tier: text, old: text }), versionOf("v2", { tier: text, size: { type: "integer" } })));
+
+  it("is missing from the response to a dry run if the stored version lacks it", async () => {
+    const created = await create("v2", { tier: "gold" });
+    const { spec, metadata } = (await merge(`${plans("v2")}/a?dryRun=All`, { spec: { size: 1 } })).document as Plan;
+    expect([spec, metadata?.resourceVersion]).toEqual([{ tier: "gold" }, created.metadata?.resourceVersion]);
+  });
+
+  it("makes an update forget the owners of another version, and fails an apply", async () => {
+    await create("v1", { tier: "gold" });
+    const body = JSON.stringify({ apiVersion: "example.com/v2", kind: "Plan", spec: { size: 1 } });
+    const headers = { "content-type": "application/apply-patch+yaml" };
+    expect((await front.request("PATCH", `${plans("v2")}/a?fieldManager=m`, { headers, body })).document).toMatchObject({
+      code: 500,
+      message: "failed to convert new object: .spec.size: field not declared in schema",
+    });
+    expect((await merge(`${plans("v2")}/a`, { spec: { size: 1 } })).document["metadata"]).not.toHaveProperty("managedFields");
+  });
+});

@@ -124,9 +124,11 @@ export class ObjectStore {
     return { revision: page.revision, more: page.more, count: page.count, states: await this.#decodeAll(page.records, signal) };
   }
 
-  /** The object as a read would return it after a write. Nothing is stored. */
+  /** The object as a read would return it after a write, with the resourceVersion that it has now. Nothing is stored. */
   async rehearse(object: KubernetesObject, signal?: AbortSignal): Promise<KubernetesObject> {
-    return (await this.#form.write(object, signal)).object;
+    const { object: read } = await this.#form.write(object, signal);
+    const { resourceVersion } = metadataOf(object);
+    return resourceVersion ? { ...read, metadata: { ...read.metadata, resourceVersion } } : read;
   }
 
   /** Throws StatusError AlreadyExists. The object's resourceVersion is set to that of the write. */
