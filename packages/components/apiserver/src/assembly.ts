@@ -138,6 +138,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     random,
     logger,
     resources,
+    release: settings.emulation?.release ?? kubernetesRelease,
     isGateOn: (gate) => isGateOn(gate, settings.emulation ?? { release: kubernetesRelease, gates: {} }),
     codec,
     storage,

@@ -19,7 +19,7 @@ import type { WriteJournal } from "./write-journal.js";
  * For src/registry, which writes stored objects by the rules of their kind. It has no admission chain: a handler admits the client's request
  * and passes in a `Validate`, so an operation that is built from others cannot inherit their admission.
  */
-export type RegistryContext = Pick<HandlerContext, keyof HandlerTools | "resources" | "isGateOn" | "slicer" | "journal">;
+export type RegistryContext = Pick<HandlerContext, keyof HandlerTools | "resources" | "release" | "isGateOn" | "slicer" | "journal">;
 
 /** Validating admission of the client's request. Throws StatusError for a rejection. */
 export type Validate = (object: KubernetesObject) => Promise<void>;
@@ -37,7 +37,8 @@ export type ActionHandler = (context: RegistryContext, call: Call, action: Actio
 export interface HandlerContext extends HandlerTools {
   /** What is served now. Requests ask once: their call holds what it found. */
   readonly resources: () => ServedResources;
-  /** In the emulated release. */
+  /** The emulated release, and its gates. */
+  readonly release: string;
   readonly isGateOn: (gate: string) => boolean;
   /** For kinds that belong to no resource, such as Status and DeleteOptions. */
   readonly codec: ObjectCodec;

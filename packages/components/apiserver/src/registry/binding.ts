@@ -54,7 +54,7 @@ function checkPreconditions(
 }
 
 /** Puts new values in place of those that change, and changes none of them. */
-function bind(pod: corev1.Pod, binding: corev1.Binding, { clock, isGateOn }: RegistryContext): corev1.Pod {
+function bind(pod: corev1.Pod, binding: corev1.Binding, { clock, release, isGateOn }: RegistryContext): corev1.Pod {
   const name = pod.metadata?.name ?? "";
   const spec = pod.spec as corev1.PodSpec;
   if (pod.metadata?.deletionTimestamp) throw newConflict(subject, name, `pod ${name} is being deleted, cannot be assigned to a host`);
@@ -68,7 +68,7 @@ function bind(pod: corev1.Pod, binding: corev1.Binding, { clock, isGateOn }: Reg
   if (annotations !== undefined) {
     const old = { metadata: { ...metadata } };
     metadata.annotations = { ...metadata.annotations, ...annotations };
-    const errors = validateChangedAnnotations(pod, old);
+    const errors = release >= "1.35" ? validateChangedAnnotations(pod, old) : [];
     if (errors.length > 0) throw newInvalid({ group: "", kind: "Binding" }, "", errors);
   }
   const status = (pod.status ??= {});

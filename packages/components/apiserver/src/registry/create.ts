@@ -1,4 +1,5 @@
 // Stores a new object. Source: k8s.io/apiserver pkg/registry/generic/registry/store.go Create.
+
 import {
   beforeCreateInSteps,
   cloneRequest,
@@ -19,6 +20,7 @@ import { type Call, contextOf, groupResourceOf } from "../handlers/call.js";
 import { nothingToFinish } from "../handlers/extension.js";
 import type { RegistryContext, Validate } from "../handlers/handler-context.js";
 import { storeOf } from "../resources/served-resources.js";
+import { checkIsRevision } from "./preconditions.js";
 
 /** Tries of a generated name before the client is told. Source: store.go maxNameGenerationCreateAttempts. */
 const generatedNameAttempts = 8;
@@ -38,6 +40,7 @@ export async function createStored(
   object: KubernetesObject,
   creation: Creation,
 ): Promise<CachedObject> {
+  if (creation.isUpdate) checkIsRevision(object.metadata?.resourceVersion);
   const requestContext = contextOf(call, context, creation.dryRun);
   const isGenerated = !object.metadata?.name && Boolean(object.metadata?.generateName);
   for (let attempt = 1; ; attempt += 1) {

@@ -1,5 +1,5 @@
 // Failed preconditions in upstream's words.
-import { newConflict, type StatusError } from "@lenj/apimachinery";
+import { newConflict, newPlainError, type StatusError } from "@lenj/apimachinery";
 import { type Call, groupResourceOf } from "../handlers/call.js";
 import { storeOf } from "../resources/served-resources.js";
 
@@ -14,4 +14,9 @@ export function newStoragePreconditionFailed(call: Call, text: string, dryRun = 
   const key = (dryRun ? `/${call.endpoint.declaration.storage?.prefix}/` : store.keyPrefix) + store.keyOf(call.namespace, call.name);
   const why = `StorageError: invalid object, Code: 4, Key: ${key}, ResourceVersion: 0, AdditionalErrorMsg: ${text}`;
   return newConflict(groupResourceOf(call), call.name, why);
+}
+
+/** For the resourceVersion of an update. Upstream has no status for one that is not a number. */
+export function checkIsRevision(text = ""): void {
+  if (!/^\d*$/.test(text)) throw newPlainError(`strconv.ParseUint: parsing ${JSON.stringify(text)}: invalid syntax`);
 }

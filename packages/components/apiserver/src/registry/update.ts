@@ -9,7 +9,6 @@ import {
   metadataOf,
   newConflict,
   newInvalid,
-  newPlainError,
   optimisticLockMessage,
 } from "@lenj/apimachinery";
 import { CachedObject } from "../core/cached-object.js";
@@ -21,7 +20,7 @@ import { keepTimesOfNoChange } from "../handlers/managed-fields.js";
 import type { Change, ChangeResult } from "../resources/object-store.js";
 import { storeOf } from "../resources/served-resources.js";
 import { asReadBack } from "./create.js";
-import { newStoragePreconditionFailed, preconditionText } from "./preconditions.js";
+import { checkIsRevision, newStoragePreconditionFailed, preconditionText } from "./preconditions.js";
 
 export interface StoredUpdate {
   readonly dryRun: boolean;
@@ -122,8 +121,7 @@ function checkVersion(call: Call, object: KubernetesObject, old: KubernetesObjec
   const meta = metadataOf(object);
   const { resourceVersion } = metadataOf(old);
   if (meta.resourceVersion && meta.resourceVersion !== "0") {
-    if (!/^\d+$/.test(meta.resourceVersion))
-      throw newPlainError(`strconv.ParseUint: parsing ${JSON.stringify(meta.resourceVersion)}: invalid syntax`);
+    checkIsRevision(meta.resourceVersion);
     if (meta.resourceVersion !== resourceVersion) throw newConflict(subject, call.name, optimisticLockMessage);
   } else if (!call.endpoint.declaration.allowUnconditionalUpdate) {
     const error = field.invalid("metadata.resourceVersion", 0, "must be specified for an update");

@@ -30,6 +30,7 @@ it.each<[string, string, number, Record<string, string>?, object?]>([
   ["GET", "/api/v1/nodes?fieldSelector=metadata.namespace%3Da", 400],
   ["GET", "/api/v1/namespaces?fieldSelector=name%3Da", 400],
   ["POST", maps, 201, {}, { metadata: { name: "c", resourceVersion: "0" } }],
+  ["PUT", `${core}/endpoints/a`, 500, {}, { metadata: { name: "a", resourceVersion: "x" } }],
   ["HEAD", `${maps}/a`, 405],
   ["GET", `${core}/bindings/a`, 404],
   ["GET", `${maps}?watch=true`, 406, { accept: "application/yaml" }],

@@ -14,13 +14,13 @@ const hasOwnResources = ({ resources }: corev1.PodSpec): boolean =>
 
 export function validateResize(pod: corev1.Pod, old: corev1.Pod): FieldError[] {
   const errors = sparingStored(validatePodAsStored(pod));
-  if (old.metadata?.annotations?.[mirrorAnnotation] !== undefined) return [forbidden("", "static pods cannot be resized")];
+  if (old.metadata?.annotations?.[mirrorAnnotation] !== undefined) return [forbidden("[]", "static pods cannot be resized")];
   const spec = pod.spec ?? emptySpec;
   const oldSpec = old.spec ?? emptySpec;
-  if (oldSpec.os?.name === "windows") return [forbidden("", "windows pods cannot be resized")];
+  if (oldSpec.os?.name === "windows") return [forbidden("[]", "windows pods cannot be resized")];
   const isOwn = [spec, oldSpec].some(hasOwnResources);
   if (isOwn && !hasFeature("InPlacePodLevelResourcesVerticalScaling"))
-    return [forbidden("", "pods with pod-level resources cannot be resized")];
+    return [forbidden("[]", "pods with pod-level resources cannot be resized")];
   const qosClass = old.status?.qosClass ?? podQOSClass(oldSpec);
   if (podQOSClass(spec) !== qosClass) errors.push(invalid(specPath, qosClass, "Pod QOS Class may not change as a result of resizing"));
   // A kubelet that can resize reports the resources of each running container.

@@ -141,7 +141,7 @@ function validateNarrowing(spec: corev1.PodSpec, old: corev1.PodSpec): FieldErro
 export function validateEphemeralContainersUpdate(pod: corev1.Pod, old: corev1.Pod): FieldError[] {
   const errors = sparingStored(validatePodAsStored(pod));
   if (old.metadata?.annotations?.[mirrorAnnotation] !== undefined)
-    return [forbidden("", "static pods do not support ephemeral containers")];
+    return [forbidden("[]", "static pods do not support ephemeral containers")];
   const at = specPath.child("ephemeralContainers");
   for (const container of old.spec?.ephemeralContainers ?? []) {
     const now = pod.spec?.ephemeralContainers?.find((candidate) => candidate.name === container.name);
