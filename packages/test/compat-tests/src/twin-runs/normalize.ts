@@ -58,6 +58,7 @@ export class Normalizer {
       .replace(/(resourceVersion=(?=\d\d)|current: |too old resource version: \d+ \()\d+/g, "$1*")
       .replace(/ in scheme "[^"]*"/, "")
       .replace(/(into Go value of type ).*?( \(\S+\))?$/, "$1*$2")
+      .replace(/(duplicate nodePort: \{\w+ )\d+/, "$1*")
       .replace(/selfType\d+/g, "selfType")
       .replace(/csi-[0-9a-f]{64}/, "csi-*")
       .replace(/X509SHA256=\w+/, "X509SHA256=*")
@@ -98,6 +99,7 @@ function withoutGoValues(status: Fields): Fields {
       .replace(/ value: \[?\{.*\}\]?(?=: |$)/s, " value: *")
       .replace(/\n(@@| +[-+] ).*/s, "")
       .replace(/(nodePort \S+ Duplicate value: )\d+/, "$1*")
+      .replace(/^(patch .*): (json: cannot unmarshal|cannot convert|unrecognized type).*/s, "$1: *")
       .replace(/^(patch \S+ Invalid value: )".*"(?=: )/s, "$1*"),
   );
   const message = String(status["message"]).replace(/( is invalid): .*/s, "$1");
