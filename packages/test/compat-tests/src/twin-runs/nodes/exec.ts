@@ -17,7 +17,10 @@ export function exec({ server, caData: ca, clientCertificateData: cert, clientKe
     if (data.length > 1) output[channel] = (output[channel] ?? "") + data.toString("utf8", 1);
   });
   return new Promise<Fields>((resolve, reject) => {
-    socket.on("unexpected-response", (_, response) => text(response).then((body) => resolve({ code: response.statusCode, body }), reject));
+    socket.on(
+      "unexpected-response",
+      (_, response) => void text(response).then((body) => resolve({ code: response.statusCode, body }), reject),
+    );
     socket
       .on("close", () => resolve({ ...output, stdout: output["stdout"]?.split("\n"), status: JSON.parse(output["status"] ?? "null") }))
       .on("error", reject);
