@@ -8,15 +8,16 @@ import { rolesHook } from "./auth/rbac/bootstrap.js";
 import { MemoryStorage } from "./testing/memory-storage.js";
 import { openAuth, openSettings } from "./testing/settings.js";
 
-it("leaves the default roles and flow schemas unchanged at a restart", async () => {
+it("writes nothing at a restart, so it becomes ready although admission refuses every write", async () => {
   const storage = new MemoryStorage();
-  const run = async () => {
+  const run = async (enabled: string[]) => {
     const health = new HealthChecks();
     const server = await createAPIServer(
       {
         ...openSettings(storage),
         declarations: builtinResources,
         isFair: true,
+        admission: { ...openSettings(storage).admission, enabled },
         createAuth: async () => ({ ...openAuth, hooks: [rolesHook] }),
       },
       { clock: new ManualClock(), random: new SeededRandom(1), logger: silentLogger, metrics: new Registry(), health },
@@ -30,7 +31,7 @@ it("leaves the default roles and flow schemas unchanged at a restart", async () 
     await server.close();
     return objects.map(({ metadata }) => `${metadata?.name}@${metadata?.resourceVersion}`);
   };
-  const first = await run();
+  const first = await run([]);
   expect(first.length).toBeGreaterThan(50);
-  expect(await run()).toEqual(first);
+  expect(await run(["AlwaysDeny"])).toEqual(first);
 });

@@ -143,7 +143,8 @@ function apiServiceOf(
     apiVersion: "apiregistration.k8s.io/v1",
     kind: "APIService",
     metadata: { name: `${version}.${group}`, labels: { [managedLabel]: label } },
-    spec: { group, version, ...priorities },
+    // As stored, so that a restart finds nothing to write: a broken webhook would refuse that write.
+    spec: { ...(group !== "" && { group }), version, ...priorities },
   };
 }
 

@@ -75,6 +75,16 @@ describe("validating webhooks", () => {
     expect(lastTimeout).toBe("3s");
   });
 
+  it("end the request with a timeout if its time runs out", async () => {
+    const slowly: Hook = async () => {
+      await test.clock.advance(3_000);
+      throw new Error("aborted");
+    };
+    await configure("Validating", { a: { does: slowly, failurePolicy: "Ignore" } });
+    const { code } = await front.request("POST", "/api/v1/namespaces/default/configmaps?timeout=2s", { body: { metadata: { name: "a" } } });
+    expect(code).toBe(504);
+  });
+
   it.each([
     [{ allowed: "true" }, "string into Go struct field AdmissionResponse.response.allowed of type bool"],
     [{ allowed: true, warnings: "text" }, "string into Go struct field AdmissionResponse.response.warnings of type []string"],

@@ -251,6 +251,18 @@ describe("tokens kept in secrets", () => {
       data: { token: Buffer.from(token).toString("base64") },
     }) as KubeObject;
 
+  it("bring a warning if the account lists their secret", async () => {
+    const { reader, check } = setting();
+    const token = sign();
+    reader.put(core("secrets"), secret(token));
+    expect(await check(token)).not.toHaveProperty("warning");
+    reader.put(core("serviceaccounts"), {
+      metadata: { namespace: "ns", name: "sa", uid: "sa-uid" },
+      secrets: [{ name: "legacy" }],
+    } as KubeObject);
+    expect(await check(token)).toHaveProperty("warning", expect.stringContaining("instead of auto-generated secret-based tokens"));
+  });
+
   it("are good while the secret holds exactly them", async () => {
     const { reader, check } = setting();
     const token = sign();

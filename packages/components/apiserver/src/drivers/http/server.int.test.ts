@@ -1,9 +1,11 @@
 // Both versions of HTTP on one port, by the runtime's own clients.
+import { once } from "node:events";
 import { type ClientHttp2Session, connect } from "node:http2";
 import { request } from "node:https";
+import { connect as connectTLS } from "node:tls";
 import { createAuthority, issueCertificate, type KeyedCertificate } from "@lenj/component-base/pki";
 import type { Exchange } from "../../rest/exchange.js";
-import { HTTPServer } from "./server.js";
+import { HTTPServer, type ServerTLS } from "./server.js";
 
 const nowMs = Date.now();
 let authority: KeyedCertificate;
@@ -77,6 +79,37 @@ describe("HTTPServer", () => {
   afterAll(async () => {
     session.destroy();
     await http.close();
+  });
+
+  it("offers only the configured TLS versions and cipher suites", async () => {
+    const identity = await issueCertificate(authority, {
+      commonName: "s",
+      dnsNames: ["localhost"],
+      usages: ["server"],
+      validDays: 1,
+      nowMs,
+    });
+    const negotiate = async (more: Partial<ServerTLS>): Promise<string> => {
+      const tls = { ...identity, clientCA: undefined, ...more };
+      const server = await HTTPServer.listen({ address: "127.0.0.1", port: 0, tls, onRequest: serve, onUpgrade: () => {} });
+      const socket = connectTLS({
+        host: "127.0.0.1",
+        servername: "localhost",
+        port: server.port,
+        ca: authority.cert,
+        maxVersion: "TLSv1.2",
+      });
+      const suite = await once(socket, "secureConnect").then(
+        () => socket.getCipher().standardName,
+        () => "refused",
+      );
+      socket.destroy();
+      await server.close();
+      return suite;
+    };
+    const cipherSuites = ["RSA", "ECDSA"].map((key) => `TLS_ECDHE_${key}_WITH_CHACHA20_POLY1305_SHA256`);
+    expect(cipherSuites).toContain(await negotiate({ cipherSuites }));
+    expect(await negotiate({ minVersion: "TLSv1.3" })).toBe("refused");
   });
 
   it("knows its client, and gives bodies of any size as a whole and as they come", async () => {

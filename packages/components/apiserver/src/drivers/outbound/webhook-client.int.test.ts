@@ -52,6 +52,10 @@ describe("WebhookClient", () => {
     );
   });
 
+  it("verifies nothing where a kubeconfig says so", async () => {
+    expect(await client.call({ url, isInsecure: true }, { a: 1 }, { timeoutMs: 10_000 })).toEqual({ a: 1 });
+  });
+
   it("says what a server answered in place of a result", async () => {
     await expect(client.call({ url: `${url}/broken`, caBundle }, {}, { timeoutMs: 10_000 })).rejects.toThrow("out of order");
   });
