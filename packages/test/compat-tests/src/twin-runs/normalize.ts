@@ -49,20 +49,24 @@ export class Normalizer {
   text(text: string): string {
     let result = text.replaceAll(this.#namespace, () => "$ns");
     for (const [hash, name] of this.#hashes) result = result.replaceAll(hash, () => name);
-    return result
-      .replace(uid, (value) => this.#uids.get(value) ?? "$uid")
-      .replace(time, () => "$time")
-      .replace(suffix, "*")
-      .replace(allocatedAddress, () => "$ip")
-      .replace(/(ResourceVersion in [a-z ]+(?:: |\()|continue=)[\w-]+/g, "$1*")
-      .replace(/(resourceVersion=(?=\d\d)|current: |too old resource version: \d+ \()\d+/g, "$1*")
-      .replace(/ in scheme "[^"]*"/, "")
-      .replace(/(into Go value of type ).*?( \(\S+\))?$/, "$1*$2")
-      .replace(/(duplicate nodePort: \{\w+ )\d+/, "$1*")
-      .replace(/selfType\d+/g, "selfType")
-      .replace(/csi-[0-9a-f]{64}/, "csi-*")
-      .replace(/X509SHA256=\w+/, "X509SHA256=*")
-      .replace(/0\/\d+ nodes are available.*/s, ownReasons);
+    return (
+      result
+        .replace(uid, (value) => this.#uids.get(value) ?? "$uid")
+        .replace(time, () => "$time")
+        .replace(suffix, "*")
+        .replace(allocatedAddress, () => "$ip")
+        .replace(/(ResourceVersion in [a-z ]+(?:: |\()|continue=)[\w-]+/g, "$1*")
+        .replace(/(resourceVersion=(?=\d\d)|current: |too old resource version: \d+ \()\d+/g, "$1*")
+        .replace(/ in scheme "[^"]*"/, "")
+        .replace(/(into Go value of type ).*?( \(\S+\))?$/, "$1*$2")
+        .replace(/(duplicate nodePort: \{\w+ )\d+/, "$1*")
+        // The position of a webhook depends on the configurations that other scenarios add.
+        .replace(/(round_\d_index_)\d+/, "$1*")
+        .replace(/selfType\d+/g, "selfType")
+        .replace(/csi-[0-9a-f]{64}/, "csi-*")
+        .replace(/X509SHA256=\w+/, "X509SHA256=*")
+        .replace(/0\/\d+ nodes are available.*/s, ownReasons)
+    );
   }
 
   value(value: unknown, key = ""): unknown {
