@@ -10,6 +10,8 @@ export interface WebhookTarget {
   readonly endpoint?: { readonly host: string; readonly port: number } | undefined;
   /** PEM in base64. Default: the CAs that the host trusts. */
   readonly caBundle?: string | undefined;
+  /** Only a kubeconfig may name an http:// URL. */
+  readonly allowsHTTP?: boolean;
   /** As a kubeconfig's insecure-skip-tls-verify. */
   readonly isInsecure?: boolean;
   /** What this server shows of itself, in PEM. */

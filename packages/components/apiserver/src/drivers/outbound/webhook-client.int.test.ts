@@ -1,4 +1,5 @@
 import { once } from "node:events";
+import { createServer as createPlainServer } from "node:http";
 import { createServer, type Server } from "node:https";
 import type { AddressInfo } from "node:net";
 import type { PeerCertificate } from "node:tls";
@@ -54,6 +55,18 @@ describe("WebhookClient", () => {
 
   it("verifies nothing where a kubeconfig says so", async () => {
     expect(await client.call({ url, isInsecure: true }, { a: 1 }, { timeoutMs: 10_000 })).toEqual({ a: 1 });
+  });
+
+  it("uses plain HTTP only where that is allowed, and sends no token over it", async () => {
+    const plain = createPlainServer((request, response) => response.end(JSON.stringify([request.headers.authorization ?? "none"])));
+    await once(plain.listen(0, "127.0.0.1"), "listening");
+    const target = { url: `http://127.0.0.1:${(plain.address() as AddressInfo).port}`, bearerToken: "t" };
+    try {
+      expect(await client.call({ ...target, allowsHTTP: true }, {}, { timeoutMs: 10_000 })).toEqual(["none"]);
+      await expect(client.call(target, {}, { timeoutMs: 10_000 })).rejects.toThrow("Post");
+    } finally {
+      plain.close().closeAllConnections();
+    }
   });
 
   it("says what a server answered in place of a result", async () => {

@@ -3,6 +3,7 @@
 // Owns:  the connections, which are kept for the next call.
 // Source: k8s.io/apiserver pkg/util/webhook.
 
+import { request as httpRequest } from "node:http";
 import { Agent, request as httpsRequest } from "node:https";
 import { posix } from "node:path";
 import { newGenericServerResponse } from "@lenj/apimachinery";
@@ -99,7 +100,7 @@ export class WebhookClient implements WebhookCaller {
     parsed.pathname = posix.resolve("/", parsed.pathname);
     const host = parsed.hostname.replace(/^\[|\]$/g, "");
     return {
-      locate: () => ({ host, port: Number(parsed.port || 443) }),
+      locate: () => ({ host, port: Number(parsed.port || (parsed.protocol === "http:" ? 80 : 443)) }),
       path: `${parsed.pathname}${parsed.search}`,
       servername: host,
       url: parsed.href,
@@ -113,12 +114,13 @@ export class WebhookClient implements WebhookCaller {
   ): Promise<{ code: number; text: string }> {
     const { path, servername } = address;
     const { host, port } = address.locate();
-    const request = httpsRequest({
+    const isPlain = target.allowsHTTP === true && address.url.startsWith("http:");
+    const request = (isPlain ? httpRequest : httpsRequest)({
       host,
       port,
       path,
       signal,
-      agent: this.#agent,
+      agent: isPlain ? false : this.#agent,
       method: "POST",
       // Names of hosts alone are sent along in the handshake; addresses are checked all the same.
       ...(/^[\d.]+$|:/.test(servername) ? {} : { servername }),
@@ -127,7 +129,7 @@ export class WebhookClient implements WebhookCaller {
       ...(target.isInsecure === true && { rejectUnauthorized: false }),
       ...target.clientCertificate,
       headers: {
-        ...(target.bearerToken !== undefined && { authorization: `Bearer ${target.bearerToken}` }),
+        ...(target.bearerToken !== undefined && !isPlain && { authorization: `Bearer ${target.bearerToken}` }),
         host: `${servername}:${port}`,
         "content-type": "application/json",
         accept: "application/json",
