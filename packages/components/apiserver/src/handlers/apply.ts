@@ -79,8 +79,9 @@ function noteStrictProblems(call: Call, { fieldValidation }: WriteOptions, probl
 
 /** The configuration, when it is one of this endpoint's kind. */
 function checkedConfig({ patch }: Pick<PatchRequest, "patch">, kind: GroupVersionKind): KubernetesObject {
-  if (!isJSONObject(patch)) throw newBadRequest("error decoding YAML: error unmarshaling JSON: json: cannot unmarshal into a map");
-  const config = patch as KubernetesObject;
+  if (patch !== null && !isJSONObject(patch))
+    throw newBadRequest("error decoding YAML: error unmarshaling JSON: json: cannot unmarshal into a map");
+  const config = (patch ?? {}) as KubernetesObject;
   if (config.apiVersion !== apiVersionOf(kind) || config.kind !== kind.kind) {
     const [version = "", group = "", more] = String(config.apiVersion ?? "")
       .split("/")

@@ -74,6 +74,7 @@ function applyPatch(call: Call, document: JSONObject, request: PatchRequest): JS
       case "json":
         return applyJSONPatch(document, request.patch);
       case "merge":
+        if (request.patch === null) throw new PatchError("MALFORMED", "Invalid JSON Patch");
         if (!isJSONObject(request.patch)) throw new PatchError("MALFORMED", "error decoding patch: json: cannot unmarshal into a map");
         return applyMergePatch(document, request.patch);
       default: {

@@ -191,3 +191,13 @@ it("raises the generation of a NetworkPolicy for an empty map", async () => {
   await send("POST", url, policy);
   expect((await send("PUT", `${url}/a`, policy)).document).toHaveProperty("metadata.generation", 2);
 });
+
+it("names a missing capacity null", async () => {
+  const volume = { ...named(), spec: { ...volumeSpec, capacity: undefined } };
+  expect(await outcome("POST", "/api/v1/persistentvolumes", volume)).toEqual(saying("spec.capacity: Unsupported value: null"));
+});
+
+it("checks the rest of a pod whose deadline is taken away", async () => {
+  await send("POST", `${core}/pods`, podOf({ activeDeadlineSeconds: 9 }));
+  expect(await outcome("merge", pod, { spec: { activeDeadlineSeconds: null, hostname: "h" } })).toMatch(/to nil value.*may not change/);
+});

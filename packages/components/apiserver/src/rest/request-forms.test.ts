@@ -91,3 +91,17 @@ it("streams no lists as 1.33", async () => {
   const url = `${maps}?watch=true&sendInitialEvents=true&resourceVersionMatch=NotOlderThan`;
   expect((await new TestFront(test).request("GET", url)).document).toHaveProperty("message", expect.stringContaining("WatchList"));
 });
+
+it.each([
+  ["apply-patch+yaml", "null", "invalid object type: /, Kind="],
+  ["merge-patch+json", "null", "Invalid JSON Patch"],
+  ["json-patch+json", '[{"op":"add","path":"","value":"b"}]', "the server rejected our request due to an error in our request"],
+])("refuses the %s %s", async (type, body, message) => {
+  const headers = { "content-type": `application/${type}` };
+  expect((await server.front.request("PATCH", `${maps}/a?fieldManager=m`, { headers, body })).document).toHaveProperty("message", message);
+});
+
+it("prints storage capacities with the default columns", async () => {
+  const { document } = await server.front.request("GET", "/apis/storage.k8s.io/v1/csistoragecapacities", { headers: as("Table") });
+  expect(document).toMatchObject({ columnDefinitions: [{ name: "Name" }, { name: "Created At" }] });
+});

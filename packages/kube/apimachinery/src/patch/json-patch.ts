@@ -1,5 +1,6 @@
 // JSON patch, RFC 6902, with the error texts of the library upstream uses, and with its liberties, on which clients count:
 // `replace` sets a member that is not there, `copy` takes null from one, and a negative index counts from the end.
+// Unlike in the RFC, `add` cannot set the whole document.
 import { semanticEqual } from "../meta/equality.js";
 import { cloneJSON, isJSONObject, type JSONValue } from "../meta/json.js";
 import { stringifyExactJSON } from "../schema/exact-json.js";
@@ -101,7 +102,6 @@ function unescapeSegment(segment: string): string {
 }
 
 function add(document: JSONValue, path: string, value: JSONValue): JSONValue {
-  if (path === "") return value;
   const place = locate(document, path);
   if (place === undefined) throw inapplicable(`add operation does not apply: doc is missing path: "${path}": missing value`);
   const { container, key } = place;

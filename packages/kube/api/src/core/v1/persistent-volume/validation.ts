@@ -112,7 +112,7 @@ export function validateVolume({ metadata, spec = {} }: corev1.PersistentVolume)
   const recyclesRoot = spec.persistentVolumeReclaimPolicy === "Recycle" && /^\/[/.]*$/.test(spec.hostPath?.path ?? "");
   return [
     ...validateShared(spec, metadata?.name ?? "", specPath),
-    ...validateCapacity(spec.capacity ?? {}, specPath.child("capacity")),
+    ...validateCapacity(spec.capacity, specPath.child("capacity")),
     ...checkOptionalOneOf(spec.persistentVolumeReclaimPolicy, policyPath, ["Delete", "Recycle", "Retain"]),
     ...(recyclesRoot ? [forbidden(policyPath, "may not be 'recycle' for a hostPath mount of '/'")] : []),
     ...validateNodeAffinity(spec.nodeAffinity, specPath.child("nodeAffinity", "required")),
@@ -144,11 +144,11 @@ export function validateInlineVolume(spec: Spec, path: FieldPath): FieldError[] 
   ];
 }
 
-function validateCapacity(capacity: Readonly<Record<string, string>>, path: FieldPath): FieldError[] {
-  const amounts = Object.entries(capacity);
+function validateCapacity(capacity: Readonly<Record<string, string>> | undefined, path: FieldPath): FieldError[] {
+  const amounts = Object.entries(capacity ?? {});
   return [
     ...(amounts.length === 0 ? [required(path)] : []),
-    ...(amounts.length === 1 && capacity["storage"] !== undefined ? [] : [notSupported(path, capacity, ["storage"])]),
+    ...(amounts.length === 1 && capacity?.["storage"] !== undefined ? [] : [notSupported(path, capacity ?? null, ["storage"])]),
     ...amounts
       .filter(([, text]) => Quantity.parse(text).sign() <= 0)
       .map(([name, text]) => invalid(path.key(name), text, "must be greater than zero")),

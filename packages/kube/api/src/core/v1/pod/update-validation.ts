@@ -31,7 +31,8 @@ export function validatePodUpdate(pod: corev1.Pod, old: corev1.Pod): FieldError[
       if (!container.image) errors.push(required(at.index(position).child("image")));
   }
   const deadline = validateDeadline(spec, oldSpec);
-  if (deadline.length > 0) return [...errors, ...deadline];
+  errors.push(...deadline);
+  if (deadline.length > 0 && spec.activeDeadlineSeconds !== undefined) return errors;
   errors.push(...validateAddedTolerations(spec, oldSpec), ...validateRemovedGates(spec, oldSpec));
   if (semanticEqual(spec, oldSpec)) return errors;
   if ((oldSpec.schedulingGates ?? []).length > 0) errors.push(...validateNarrowing(spec, oldSpec));

@@ -1,4 +1,4 @@
-import { column, defineResource, defineTable, FieldPath, name } from "@lenj/apimachinery";
+import { defineResource, FieldPath } from "@lenj/apimachinery";
 import type { storagev1 } from "@lenj/proto/k8s";
 import { expressionWarnings, labelWarnings } from "../../../core/v1/node/deprecated-labels.js";
 import { alwaysWarnings } from "../../../validation/warnings.js";
@@ -17,11 +17,6 @@ export const csiStorageCapacity = defineResource<storagev1.CSIStorageCapacity>({
     validateUpdate: validateStorageCapacity,
     ...alwaysWarnings(warningsOf),
   },
-  table: defineTable<storagev1.CSIStorageCapacity>([
-    name,
-    [column("StorageClassName"), ({ storageClassName }) => storageClassName ?? ""],
-    [column("Capacity"), ({ capacity }) => capacity ?? "<unset>"],
-  ]),
 });
 
 function warningsOf({ nodeTopology = {} }: storagev1.CSIStorageCapacity): string[] {
