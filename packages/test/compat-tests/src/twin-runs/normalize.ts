@@ -103,7 +103,7 @@ function withoutGoValues(status: Fields): Fields {
       .replace(/ value: \[?\{.*\}\]?(?=: |$)/s, " value: *")
       .replace(/\n(@@| +[-+] ).*/s, "")
       .replace(/(nodePort \S+ Duplicate value: )\d+/, "$1*")
-      .replace(/^(patch .*): (json: cannot unmarshal|cannot convert|unrecognized type).*/s, "$1: *")
+      .replace(/^(patch .*): (json: cannot unmarshal|cannot convert|cannot restore|unrecognized type).*/s, "$1: *")
       .replace(/^(patch \S+ Invalid value: )".*"(?=: )/s, "$1*"),
   );
   const message = String(status["message"]).replace(/( is invalid): .*/s, "$1");
