@@ -10,6 +10,7 @@ import {
   type GroupVersionKind,
   isJSONObject,
   type KubernetesObject,
+  keepMetadata,
   type ResourceDeclaration,
   type ScalePaths,
   type SelectableField,
@@ -61,6 +62,7 @@ export function declareVersion(definition: Definition, version: DefinitionVersio
         : [
             statusSubresource(gvk, {
               keepMetadata: "all",
+              prepareForUpdate: (object: KubernetesObject, old: KubernetesObject) => keepMetadata(object, old, ["uid"]),
               validateUpdate: (object: KubernetesObject, old: KubernetesObject) =>
                 rules().validateStatusUpdate(object, old, notes.taker(object)),
               warningsOnUpdate: (object: KubernetesObject) => [...notes.of(object)],

@@ -234,3 +234,11 @@ describe("a field that only one version declares", () => {
     expect((await merge(`${plans("v2")}/a`, { spec: { size: 1 } })).document["metadata"]).not.toHaveProperty("managedFields");
   });
 });
+
+it("ignores another UID in a patch of the status", async () => {
+  await define(versionOf("v1", {}));
+  const { metadata } = await create("v1", {});
+  expect((await merge(`${plans("v1")}/a/status`, { metadata: { uid: "other" }, status: {} })).document).toMatchObject({
+    metadata: { uid: metadata?.uid },
+  });
+});

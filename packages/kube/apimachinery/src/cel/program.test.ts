@@ -176,3 +176,9 @@ it("formats the members of lists and maps as literals", () => {
 it("has jsonpatch.escapeKey() only for mutations", () => {
   expect(mistakes("jsonpatch.escapeKey('a')")).toContain("undeclared reference to 'jsonpatch'");
 });
+
+it("takes a quantity for an integer by how it is written", () => {
+  const texts = ["2Gi", "1.5k", "10E", "1e3", "7", "99Ti", "1.5Gi", "1000m", "1.0", "100Ti", "10e-1"];
+  expect(texts.filter((text) => run(`quantity('${text}').isInteger()`) === true)).toEqual(["2Gi", "1.5k", "1e3", "7", "99Ti"]);
+  expect(run("quantity('1.5Gi').add(quantity('512Mi')).asInteger()")).toBe("cannot convert value to integer");
+});

@@ -5,7 +5,11 @@ import { Quantity, QuantityError } from "../quantity/quantity.js";
 
 export class QuantityValue extends CelObject {
   readonly type = quantityType;
-  constructor(readonly quantity: Quantity) {
+  constructor(
+    readonly quantity: Quantity,
+    /** Upstream takes a quantity for an integer by how it is written: "1.5Gi" and "1000m" are none. */
+    readonly isWrittenWhole = true,
+  ) {
     super();
   }
   equals(other: Value): boolean {
@@ -15,25 +19,35 @@ export class QuantityValue extends CelObject {
 
 function quantityOf(text: string): QuantityValue {
   try {
-    return new QuantityValue(Quantity.parse(text));
+    return new QuantityValue(Quantity.parse(text), isWrittenWhole(text));
   } catch (error) {
     if (error instanceof QuantityError) throw new CelError(error.message, { cause: error });
     throw error;
   }
 }
 
+/** Source: k8s.io/apimachinery pkg/api/resource ParseQuantity, which keeps all else as a decimal. */
+function isWrittenWhole(text: string): boolean {
+  const [, whole = "", fraction = "", suffix = ""] = /^[+-]?0*(\d*)\.?(\d*)(.*)$/.exec(text) ?? [];
+  if (suffix.endsWith("i")) return fraction === "" && Math.max(whole.length, 1) + 3 * ("KMGTPE".indexOf(suffix.charAt(0)) + 1) <= 14;
+  const exponent = suffix.length > 1 ? Number(suffix.slice(1)) : 3 * ("num kMGTPE".indexOf(suffix || " ") - 3);
+  return exponent >= fraction.length && whole.length + fraction.length <= 18;
+}
+
 /** Undefined for values with a fraction and those beyond 64 bits. */
-function wholeValue({ quantity: { unscaled, scale } }: QuantityValue): bigint | undefined {
+function wholeValue({ quantity: { unscaled, scale }, isWrittenWhole }: QuantityValue): bigint | undefined {
+  if (!isWrittenWhole) return undefined;
   const value =
     scale >= 0 ? unscaled * 10n ** BigInt(scale) : unscaled % 10n ** BigInt(-scale) === 0n ? unscaled / 10n ** BigInt(-scale) : undefined;
   return value !== undefined && isInt64(value) ? value : undefined;
 }
 
 const compare = (a: QuantityValue, b: QuantityValue): number => a.quantity.compare(b.quantity);
+const areWhole = (a: QuantityValue, b: QuantityValue | bigint): boolean => a.isWrittenWhole && (typeof b === "bigint" || b.isWrittenWhole);
 const sum = (a: QuantityValue, b: QuantityValue | bigint): QuantityValue =>
-  new QuantityValue(a.quantity.add(typeof b === "bigint" ? Quantity.of(b, "DecimalExponent") : b.quantity));
+  new QuantityValue(a.quantity.add(typeof b === "bigint" ? Quantity.of(b, "DecimalExponent") : b.quantity), areWhole(a, b));
 const difference = (a: QuantityValue, b: QuantityValue | bigint): QuantityValue =>
-  new QuantityValue(a.quantity.subtract(typeof b === "bigint" ? Quantity.of(b, "DecimalExponent") : b.quantity));
+  new QuantityValue(a.quantity.subtract(typeof b === "bigint" ? Quantity.of(b, "DecimalExponent") : b.quantity), areWhole(a, b));
 
 export class SemverValue extends CelObject {
   readonly type = semverType;

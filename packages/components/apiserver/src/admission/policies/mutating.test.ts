@@ -82,6 +82,11 @@ describe("MutatingAdmissionPolicies", () => {
     });
   });
 
+  it("must name each object after its place", async () => {
+    await policy("p", ["Object{metadata: Object.data{}}"]);
+    expect((await create("a"))["message"]).toContain('denied request: type mismatch: unexpected type name "Object.data"');
+  });
+
   it("may not add unknown fields", async () => {
     await policy("configuration", ["Object{unknown: 1}"]);
     expect((await create("a"))["message"]).toContain(

@@ -24,12 +24,20 @@ export function patchObject(object: KubeObject, patch: Value): KubeObject {
   }
 }
 
+function checkTypeNames(value: Value, root?: string): void {
+  try {
+    checkObjectTypes(value, root);
+  } catch (error) {
+    throw new Error(`type mismatch: ${(error as Error).message}`);
+  }
+}
+
 /** Objects in the patch say in their names where they belong. */
 function checkValues(patch: Value): void {
   if (!(patch instanceof ListValue)) return;
   for (const operation of patch) {
     const value = operation instanceof MapValue ? operation.get("value") : undefined;
-    if (value instanceof MapValue && value.type.name.startsWith("Object")) checkObjectTypes(value, value.type.name);
+    if (value instanceof MapValue && value.type.name.startsWith("Object")) checkTypeNames(value, value.type.name);
   }
 }
 
@@ -39,7 +47,7 @@ export function applyOver(
   configuration: Value,
   { kind, shape }: { readonly kind: GroupVersionKind; readonly shape: Shape },
 ): KubeObject {
-  checkObjectTypes(configuration);
+  checkTypeNames(configuration);
   const value = { ...(toData(configuration) as JSONObject), apiVersion: formatAPIVersion(kind.group, kind.version), kind: kind.kind };
   try {
     checkType({ shape, value });
