@@ -65,7 +65,7 @@ function namesInQuotas(requests: Amounts, limits: Amounts): Amounts {
   const named = new Map<string, Quantity>([["pods", one]]);
   for (const [name, quantity] of requests) {
     if (computeResources.includes(name) || isHugePages(name)) named.set(name, quantity).set(`requests.${name}`, quantity);
-    else if (!isNativeResource(name)) named.set(`requests.${name}`, quantity);
+    else if (isExtendedRequest(`requests.${name}`)) named.set(`requests.${name}`, quantity);
   }
   for (const name of computeResources) {
     const limit = limits.get(name);
@@ -74,8 +74,11 @@ function namesInQuotas(requests: Amounts, limits: Amounts): Amounts {
   return named;
 }
 
-const isExtendedRequest = (name: string): boolean =>
-  name.startsWith("requests.") && (!isNativeResource(name) || name.startsWith("requests.deviceclass.resource.kubernetes.io/"));
+/** Every DeviceClass is an extended resource under this prefix and its name. */
+export const implicitRequestPrefix = "requests.deviceclass.resource.kubernetes.io/";
+
+export const isExtendedRequest = (name: string): boolean =>
+  name.startsWith("requests.") && (!isNativeResource(name) || name.startsWith(implicitRequestPrefix));
 
 /** With what running the pod costs beside its containers. */
 function podAmounts(pod: corev1.Pod, which: "requests" | "limits"): Amounts {

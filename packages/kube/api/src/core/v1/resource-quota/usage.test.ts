@@ -106,3 +106,32 @@ describe("usageInQuota()", () => {
     expect(formatAmounts(usageInQuota(quota, { rules: pods, objects, nowMs }))).toEqual({ pods: "2", "limits.memory": "0" });
   });
 });
+
+it("counts a claim's devices under the extended resource of their class, except those that its pod is charged for", () => {
+  const [explicit, implicit] = ["example.com/card", "deviceclass.resource.kubernetes.io/cards"];
+  const user = pod(
+    { containers: [{ name: "c", resources: { requests: { [explicit]: "2", [implicit]: "3" } } }] },
+    { metadata: { uid: "u1" } },
+  );
+  const claim = (name: string, metadata: object) => ({
+    metadata: { name, ...metadata },
+    spec: { devices: { requests: [{ name: "r", exactly: { deviceClassName: "cards", count: 5 } }] } },
+  });
+  const owned = {
+    annotations: { "resource.kubernetes.io/extended-resource-claim": "true" },
+    ownerReferences: [{ uid: "u1", controller: true }],
+  };
+  const objects: Record<string, object[]> = {
+    pods: [user],
+    deviceclasses: [{ metadata: { name: "cards" }, spec: { extendedResourceName: explicit } }],
+    resourceclaims: [claim("a", owned)],
+  };
+  const rules = quotaRulesOf({ group: "resource.k8s.io", resource: "resourceclaims" }, ({ resource }) => objects[resource] ?? []);
+  const requested = (amounts: Record<string, string>) => [explicit, implicit].map((name) => amounts[`requests.${name}`]);
+  expect(requested(usage("pods", user))).toEqual(["2", "3"]);
+  expect([claim("a", owned), claim("b", owned), claim("c", {})].map((one) => requested(formatAmounts(rules.usage(one, nowMs))))).toEqual([
+    ["3", "2"],
+    ["5", "5"],
+    ["5", "5"],
+  ]);
+});

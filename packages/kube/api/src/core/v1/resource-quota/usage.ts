@@ -3,8 +3,9 @@
 // Every resource can be counted by `count/<resource>.<group>`; some have more to say.
 // Source: kubernetes pkg/quota/v1, k8s.io/apiserver pkg/quota/v1.
 import { type KubernetesObject, ownValue, Quantity } from "@lenj/apimachinery";
-import type { corev1, resourcev1 } from "@lenj/proto/k8s";
-import { type Amounts, addAmounts, maxAmounts, nothing, pickAmounts } from "../resources/amounts.js";
+import type { corev1 } from "@lenj/proto/k8s";
+import { type Amounts, pickAmounts } from "../resources/amounts.js";
+import { deviceClaimQuota, type ListObjects } from "./device-usage.js";
 import { podQuota } from "./pod-usage.js";
 import type { QuotaRules } from "./rules.js";
 
@@ -66,27 +67,6 @@ const claimQuota: QuotaRules<corev1.PersistentVolumeClaim> = {
   },
 };
 
-const devicesSuffix = ".deviceclass.resource.k8s.io/devices";
-const deviceClaimCount = "count/resourceclaims.resource.k8s.io";
-/** The most devices that one claim can be allocated. A request for all devices of a class counts as that many. */
-const devicesPerClaimMax = 32;
-
-const deviceClaimQuota: QuotaRules<resourcev1.ResourceClaim> = {
-  counts: (name) => name === deviceClaimCount || name.endsWith(devicesSuffix),
-  isCharged: ({ operation, subresource }) => operation === "CREATE" && subresource === "",
-  usage: ({ spec }) =>
-    (spec?.devices?.requests ?? [])
-      // Only one alternative is allocated, so each class counts with its largest.
-      .map(({ exactly, firstAvailable = [] }) =>
-        (exactly === undefined ? firstAvailable : [exactly]).map(devicesOf).reduce(maxAmounts, nothing),
-      )
-      .reduce(addAmounts, new Map([[deviceClaimCount, one]])),
-};
-
-function devicesOf({ deviceClassName, allocationMode, count = 1 }: resourcev1.ExactDeviceRequest): Amounts {
-  return new Map([[deviceClassName + devicesSuffix, Quantity.parse(String(allocationMode === "All" ? devicesPerClaimMax : count))]]);
-}
-
 function afterClass(name: string): number {
   const at = name.indexOf(classInfix);
   return at < 0 ? 0 : at + classInfix.length;
@@ -98,11 +78,12 @@ const special: Readonly<Record<string, QuotaRules>> = {
   pods: podQuota as QuotaRules,
   services: serviceQuota as QuotaRules,
   persistentvolumeclaims: claimQuota as QuotaRules,
-  "resourceclaims.resource.k8s.io": deviceClaimQuota as QuotaRules,
 };
 
-export function quotaRulesOf({ group, resource }: GroupResource): QuotaRules {
-  const known = ownValue(special, group === "" ? resource : `${resource}.${group}`);
+/** `list` is for the usage of a ResourceClaim, which depends on other objects. */
+export function quotaRulesOf({ group, resource }: GroupResource, list: ListObjects = () => []): QuotaRules {
+  if (group === "resource.k8s.io" && resource === "resourceclaims") return deviceClaimQuota(list) as QuotaRules;
+  const known = group === "" ? ownValue(special, resource) : undefined;
   if (known !== undefined) return known;
   const names = [`count/${resource}${group === "" ? "" : `.${group}`}`, ...(group === "" && aliases.has(resource) ? [resource] : [])];
   const usage: Amounts = new Map(names.map((name) => [name, one]));
