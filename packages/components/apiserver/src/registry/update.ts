@@ -70,7 +70,7 @@ export async function updateStored(context: RegistryContext, call: Call, update:
     if (isCommitted) return state;
     if (change === "removed") await extension?.afterDelete?.(state.object);
     // The object was never stored, so it keeps the resourceVersion on which it was based.
-    const shown = update.dryRun ? await asReadBack(call, planned) : planned;
+    const shown = update.dryRun && !isReadyForRemoval(planned) ? await asReadBack(call, planned) : planned;
     return new CachedObject(key, baseRevision, resource.codec.settle(shown, declaration.gvk, true));
   } finally {
     await settle(isCommitted);
