@@ -68,8 +68,8 @@ export function createResourceQuotaController(context: ControllerContext): Contr
     const id = qualifiedResource(entry);
     const { group, version, resource } = entry;
     const gvr = { group, version, resource };
-    // Claims for devices count by their spec, and are watched only once a quota names them.
-    const options = id === "resourceclaims.resource.k8s.io" ? {} : { transform: metadataOnly };
+    // Claims for devices count by their spec and that of their classes, which are watched only once a quota names them.
+    const options = group === "resource.k8s.io" ? {} : { transform: metadataOnly };
     // Always from the factory: the informer of a CRD is stopped when the CRD is deleted, and is another one if it comes back.
     const cache = informers.existing<KubeObject>(gvr) ?? informers.informer<KubeObject>(gvr, options);
     if (caches.get(id) !== cache) {
@@ -96,15 +96,14 @@ export function createResourceQuotaController(context: ControllerContext): Contr
     const named = entries.filter((entry) => entry.namespaced && entry.verbs.includes("watch") && names.some(quotaRulesOf(entry).counts));
     let counted: Amounts = new Map();
     const unlisted: string[] = [];
+    const classes = entries.find((entry) => qualifiedResource(entry) === "deviceclasses.resource.k8s.io");
+    if (classes !== undefined && named.some(({ group }) => group === classes.group)) await cacheOf(classes, signal);
     for (const entry of named) {
+      const rules = quotaRulesOf(entry, (other, within) => caches.get(qualifiedResource(other))?.lister.list(within) ?? []);
       const cache = await cacheOf(entry, signal);
       const objects = source === "live" ? await cache?.listLive?.({ namespace, signal }) : cache?.lister.list(namespace);
       if (objects === undefined) unlisted.push(qualifiedResource(entry));
-      else
-        counted = addAmounts(
-          counted,
-          usageInQuota(quota, { rules: quotaRulesOf(entry), objects: objects as never, nowMs: clock.wallMs() }),
-        );
+      else counted = addAmounts(counted, usageInQuota(quota, { rules, objects: objects as never, nowMs: clock.wallMs() }));
     }
     return { counted, unlisted };
   };
