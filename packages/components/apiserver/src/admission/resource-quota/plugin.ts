@@ -23,7 +23,7 @@ export function resourceQuota({ reader, clock, changer, limitedResources = [] }:
       if (namespace === "" || isNamespace || resource.resource === "events" || object === undefined) return;
       const quotas = reader.list<ResourceQuota>(resourceQuotas, namespace);
       if (quotas.length === 0 && limitedResources.length === 0) return;
-      const rules = quotaRulesOf(resource);
+      const rules = quotaRulesOf(resource, (...what) => reader.list(...what));
       const claim: QuotaClaim = { rules, operation, subresource, object, old: oldObject, nowMs: clock.wallMs() };
       if (!rules.isCharged(claim)) return;
       checkCoverage(write, claim, quotas, limitedResources);
