@@ -223,6 +223,14 @@ describe("a field that only one version declares", () => {
     expect([spec, metadata?.resourceVersion]).toEqual([{ tier: "gold" }, created.metadata?.resourceVersion]);
   });
 
+  it("is in the response to a dry run that removes the last finalizer", async () => {
+    await create("v2", { tier: "gold" });
+    await merge(`${plans("v2")}/a`, { metadata: { finalizers: ["example.com/hold"] } });
+    await front.request("DELETE", `${plans("v2")}/a`);
+    const { document } = await merge(`${plans("v2")}/a?dryRun=All`, { metadata: { finalizers: null }, spec: { size: 1 } });
+    expect(document).toHaveProperty("spec", { tier: "gold", size: 1 });
+  });
+
   it("makes an update forget the owners of another version, and fails an apply", async () => {
     await create("v1", { tier: "gold" });
     const body = JSON.stringify({ apiVersion: "example.com/v2", kind: "Plan", spec: { size: 1 } });
