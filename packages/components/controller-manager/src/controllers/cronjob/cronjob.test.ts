@@ -203,6 +203,14 @@ describe("cronjob controller", () => {
     expect(jobs()).toEqual([]);
   });
 
+  it("counts the missed runs from before 1970 too", async () => {
+    await start({ schedule: "@yearly" });
+    const body = { status: { lastScheduleTime: "1915-01-01T00:00:00Z" } };
+    await cluster.client.patch(resources.cronJobs, key, { type: "merge", body }, { subresource: "status" });
+    await cluster.pass(1_000);
+    expect(reasons()).toContain("TooManyMissedTimes");
+  });
+
   it("counts a Job whose controller has its name, whatever that controller is", async () => {
     await start({ schedule: "@yearly" });
     const ownerReferences = [{ apiVersion: "v1", kind: "ConfigMap", name: key.name, uid: "other", controller: true }];

@@ -35,7 +35,7 @@ export function timetableOf({ metadata, spec, status }: batchv1.CronJob, nowMs: 
   const nextMs = schedule.next(findDueRun(schedule, lastMs, nowMs)?.atMs ?? lastMs);
   if (nextMs === undefined)
     return warn("InvalidSchedule", `invalid schedule: ${text} : time difference between two schedules is less than 1 second`);
-  const deadlineMs = startingDeadlineSeconds === undefined ? 0 : nowMs - startingDeadlineSeconds * 1000;
+  const deadlineMs = startingDeadlineSeconds === undefined ? lastMs : nowMs - startingDeadlineSeconds * 1000;
   const due = findDueRun(schedule, Math.max(lastMs, deadlineMs), nowMs);
   return { due: due?.isOverlooked ? undefined : due, nextInMs: nextMs - nowMs + SLACK_MS };
 }
