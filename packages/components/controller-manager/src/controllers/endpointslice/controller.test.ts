@@ -60,6 +60,22 @@ describe("endpoint slices and endpoints of a Service", () => {
     await cluster.close();
   });
 
+  it("lose an unready pod as soon as it ends", async () => {
+    const cluster = await start();
+    const setStatus = async (status: corev1.PodStatus): Promise<void> => {
+      const key = { namespace: "shop", name: "a" };
+      await cluster.client.patch(resources.pods, key, { type: "merge", body: { status } }, { subresource: "status" });
+      await cluster.pass(1_000);
+    };
+    await cluster.client.create(resources.services, service);
+    await cluster.client.seed(resources.pods, pod("a", "10.1.0.1"));
+    await setStatus({ conditions: [{ type: "Ready", status: "False" }] });
+    expect(addressesOf(cluster)).toEqual(["10.1.0.1"]);
+    await setStatus({ phase: "Failed" });
+    expect(addressesOf(cluster)).toEqual([]);
+    await cluster.close();
+  });
+
   it("are not written again while nothing changes", async () => {
     const cluster = await start();
     await cluster.client.create(resources.services, service);

@@ -101,7 +101,7 @@ export function resolveTargetPort(port: corev1.ServicePort, pod: corev1.Pod): nu
   return undefined;
 }
 
-/** Whether a pod's change can be seen in its endpoints. */
+/** Whether a pod's change can be seen in its endpoints. Upstream overlooks the phase, and so keeps an unready pod that has ended. */
 export function hasEndpointChanged(before: corev1.Pod | undefined, after: corev1.Pod | undefined): boolean {
   if (before === undefined || after === undefined) return true;
   const relevant = ({ metadata, spec, status }: corev1.Pod) => ({
