@@ -74,8 +74,9 @@ export async function runTwins(scenarios: readonly Scenario[], options: TwinOpti
   const replay = (scenario: Scenario): Promise<Observations | undefined> =>
     getOrInsert(replays, JSON.stringify([scenario.setup, scenario.operations]), () => playBoth(scenario));
   await inLanes(examples, options.lanes, async ([kind, all]) => {
-    // An example may owe its difference to timing, so all are tried until one repeats it.
-    for (const example of all.sort((a, b) => a.difference.step - b.difference.step)) {
+    // An example may owe its difference to timing. If the shortest does not repeat it, the others are played side by side.
+    for (const [index, example] of all.sort((a, b) => a.difference.step - b.difference.step).entries()) {
+      if (index === 1) await inLanes(all, options.lanes, async ({ scenario }) => void (await replay(scenario)));
       if (!isRepeated(example.difference, await replay(example.scenario))) continue;
       let { difference } = example;
       const attempt = async (candidate: Scenario): Promise<Scenario | undefined> => {
