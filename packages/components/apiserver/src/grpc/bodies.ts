@@ -31,7 +31,7 @@ export function encodeState(context: HandlerContext, call: Call, state: CachedOb
 export function encodeItem(context: HandlerContext, call: Call, item: WatchItem, contentType: ContentType): Bytes {
   if (item.type !== "BOOKMARK") return encodeState(context, call, item.state, contentType);
   const { declaration } = call.endpoint;
-  return encodeDocument(context, bookmarkObject(declaration, item), declaration.gvk, contentType);
+  return encodeDocument(context, bookmarkObject(context.codec, declaration, item), declaration.gvk, contentType);
 }
 
 export function encodeOutcome(context: HandlerContext, call: Call, outcome: Outcome, accept: ContentType): WireObject {

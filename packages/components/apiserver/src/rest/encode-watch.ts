@@ -1,6 +1,6 @@
 // Watch events as bytes. The frame of a live event is made once, however many watchers get it.
 
-import { formatAPIVersion, type KubernetesObject, type ResourceDeclaration, type Status } from "@lenj/apimachinery";
+import type { KubernetesObject, ResourceDeclaration, Status } from "@lenj/apimachinery";
 import { stringifyExactJSON } from "@lenj/apimachinery/schema";
 import { allocBytes, allocUninitialized, type Bytes, concatBytes, encodeUTF8, writeUint32 } from "@lenj/base/bytes";
 import { sizeOfField, writeField } from "@lenj/base/wire";
@@ -71,15 +71,19 @@ const protobufEvent = sharingLast(({ codec, declaration }, { state, type }) =>
   protobufFrame(type, stateProtobuf(codec, declaration, state)),
 );
 
-export function bookmarkObject(declaration: ResourceDeclaration, item: Extract<WatchItem, { type: "BOOKMARK" }>): KubernetesObject {
-  return {
-    kind: declaration.gvk.kind,
-    apiVersion: formatAPIVersion(declaration.gvk.group, declaration.gvk.version),
+/** An empty object of the kind, with the fields that are always shown. */
+export function bookmarkObject(
+  codec: ObjectCodec,
+  { gvk, definition }: ResourceDeclaration,
+  item: Extract<WatchItem, { type: "BOOKMARK" }>,
+): KubernetesObject {
+  const empty = withKind(gvk, {
     metadata: {
       resourceVersion: String(item.revision),
       ...(item.endsInitialEvents && { annotations: { "k8s.io/initial-events-end": "true" } }),
     },
-  };
+  });
+  return definition === undefined ? withKind(gvk, codec.settle(empty, gvk)) : empty;
 }
 
 /** Turns an item into the Table or metadata-only document the client asked for. */
@@ -87,7 +91,7 @@ function documentMaker({ declaration, codec, representation, includeObject, nowM
   const { transform } = representation;
   let isFirst = true;
   return (item) => {
-    const object = item.type === "BOOKMARK" ? bookmarkObject(declaration, item) : item.state.object;
+    const object = item.type === "BOOKMARK" ? bookmarkObject(codec, declaration, item) : item.state.object;
     switch (transform.as) {
       case "Table": {
         const omitColumns = !isFirst;
@@ -102,8 +106,7 @@ function documentMaker({ declaration, codec, representation, includeObject, nowM
         return item.type === "BOOKMARK" && item.endsInitialEvents ? bookmarkTable(table, object, transform.apiVersion) : table;
       }
       case "object":
-        // A bookmark is an empty object of the kind, with the fields that are always shown.
-        return withKind(declaration.gvk, declaration.definition === undefined ? codec.settle(object, declaration.gvk) : object);
+        return object;
       default:
         return partialMetadata(object, transform.apiVersion);
     }
@@ -120,7 +123,7 @@ function protobufEncoder(encoding: WatchEncoding): WatchEncoder {
   const { declaration, codec, representation } = encoding;
   const { transform } = representation;
   const encodeItem = (item: WatchItem): Uint8Array => {
-    const object = item.type === "BOOKMARK" ? bookmarkObject(declaration, item) : item.state.object;
+    const object = item.type === "BOOKMARK" ? bookmarkObject(codec, declaration, item) : item.state.object;
     if (transform.as !== "object")
       return codec.encodeProtobuf(partialMetadata(object, transform.apiVersion) as KubernetesObject, {
         group: "meta.k8s.io",
