@@ -99,8 +99,12 @@ describe("ResourceService and the typed services respond as REST does", () => {
     expect(events).toMatchObject([{ type: "ERROR", object: { code: 410 } }]);
   }, 60_000);
 
-  it.each([{ resourceVersion: "x" }, { labelSelector: "=" }, { fieldSelector: "unknown=1" }])("for a watch with %j", async (parameters) => {
-    await servers.send({ ...maps, method: "Watch", parameters, until: "ERROR" }, "BadRequest");
+  it.each([
+    [{ resourceVersion: "x" }, "Unknown"],
+    [{ labelSelector: "=" }, "BadRequest"],
+    [{ fieldSelector: "unknown=1" }, "BadRequest"],
+  ] as const)("for a watch with %j", async (parameters, reason) => {
+    await servers.send({ ...maps, method: "Watch", parameters, until: "ERROR" }, reason);
   });
 
   it("for invalid options, and for an eviction that a budget refuses", async () => {

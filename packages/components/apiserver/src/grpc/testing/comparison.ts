@@ -17,6 +17,8 @@ const codeOfReason = {
   NotFound: codes.NOT_FOUND,
   TooManyRequests: codes.RESOURCE_EXHAUSTED,
   Unauthorized: codes.UNAUTHENTICATED,
+  /** A Status without a reason. */
+  Unknown: codes.INTERNAL,
 } as const;
 export type Reason = keyof typeof codeOfReason;
 
@@ -115,7 +117,7 @@ function throughProtobuf({ test }: Twin, object: KubernetesObject): object {
 
 export function expectSame(call: string, { error, ...result }: Result, expected: Result, reason: Reason | undefined): void {
   const status = (expected.document ?? {}) as Status;
-  if (reason !== (status.status === "Failure" ? status.reason : undefined))
+  if (reason !== (status.status === "Failure" ? (status.reason ?? "Unknown") : undefined))
     throw new Error(`Expected ${reason ?? "success"}, but REST responded to ${call} with ${JSON.stringify(status)}`);
   expect({ [call]: { ...result, code: error?.code } }).toEqual({ [call]: { ...expected, code: reason && codeOfReason[reason] } });
   if (error === undefined) return;
@@ -126,7 +128,7 @@ export function expectSame(call: string, { error, ...result }: Result, expected:
     {
       code: error.code,
       message,
-      ErrorInfo: { reason, domain: "lenj.dev", ...(Object.keys(subject).length > 0 && { metadata: subject }) },
+      ErrorInfo: { reason: status.reason, domain: "lenj.dev", ...(Object.keys(subject).length > 0 && { metadata: subject }) },
       ...(causes.length > 0 && { BadRequest: { fieldViolations } }),
       ...(retryAfterSeconds !== undefined && { RetryInfo: { retryDelay: { seconds: String(retryAfterSeconds) } } }),
     },
