@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { pathToFileURL } from "node:url";
+import zlib from "node:zlib";
 import { minifySync } from "oxc-minify";
 import { inPackages, root } from "../checkout.js";
 import { noticesOf } from "./notices.js";
@@ -17,8 +18,9 @@ const privateMembers = /^_[a-z]\w+$/;
 /** Resolves with the page. It links to the manual's site, if there is one. */
 export async function buildPlayground(file: string, manualURL?: string): Promise<string> {
   const bundle = (path: string) => bundleForBrowser(`playground/${path}`);
-  const [worker, boot, page, style] = await Promise.all([
+  const [worker, unpack, boot, page, style] = await Promise.all([
     bundle("dist/drivers/worker.js"),
+    bundle("dist/drivers/unpack.js"),
     bundle("dist/page/boot.js"),
     bundle("dist/page/main.js"),
     bundle("src/page/style.css"),
@@ -26,8 +28,10 @@ export async function buildPlayground(file: string, manualURL?: string): Promise
   const { readPageContent } = (await import(pathToFileURL(inPackages("playground/dist/drivers/content.js")).href)) as {
     readPageContent(this: void): object;
   };
-  const notices = noticesOf(worker.metafile, page.metafile);
+  const notices = noticesOf(worker.metafile, unpack.metafile, page.metafile);
   const [bootScript, pageScript] = [inScript(boot.text), inScript(minified(page.text, privateMembers))];
+  const workerScript = minified(worker.text);
+  const packedWorker = packed(workerScript);
   const html = `<!doctype html>
 <html lang="en">
 <head>
@@ -41,7 +45,8 @@ ${manualURL === undefined ? "" : `<link rel="help" href="${manualURL}">`}<style>
 </head>
 <body>
 <div id="root"><p class="empty">Loading the Lenj playground…<noscript>It needs JavaScript.</noscript></p></div>
-<script id="worker" type="text/plain">${inScript(minified(worker.text))}</script>
+<script id="worker" type="text/plain">${inScript(packedWorker === "" ? workerScript : unpack.text)}</script>
+<script id="packed" type="text/plain">${packedWorker}</script>
 <script id="course" type="application/json">${JSON.stringify(readPageContent()).replaceAll("<", "\\u003c")}</script>
 <script>${bootScript}</script>
 <template id="licences">${`${notices}\nLICENSE\n\n${read("LICENSE")}`.replaceAll("&", "&amp;").replaceAll("<", "&lt;")}</template>
@@ -56,10 +61,13 @@ ${manualURL === undefined ? "" : `<link rel="help" href="${manualURL}">`}<style>
   return html;
 }
 
-/** A worker from a blob inherits the page's policy. It needs 'unsafe-eval' for users' images, and xterm.js needs inline styles. */
+/**
+ * A worker from a blob inherits the page's policy. It needs 'unsafe-eval' for its packed code and for users' images.
+ * zstddec fetches its WebAssembly from a data URL, and xterm.js needs inline styles.
+ */
 function policyFor(scripts: readonly string[]): string {
   const hashes = scripts.map((script) => `'sha256-${createHash("sha256").update(script).digest("base64")}'`).join(" ");
-  return `default-src 'none'; script-src ${hashes} 'unsafe-eval'; worker-src blob:; style-src 'unsafe-inline'; img-src data:; base-uri 'none'; form-action 'none'`;
+  return `default-src 'none'; script-src ${hashes} 'unsafe-eval'; worker-src blob:; connect-src data:; style-src 'unsafe-inline'; img-src data:; base-uri 'none'; form-action 'none'`;
 }
 
 /** esbuild gives each top-level name of a bundle its own letters. Oxc reuses names across scopes, which gzip stores in 3% less. */
@@ -70,6 +78,14 @@ function minified(script: string, members?: RegExp): string {
   const { code, errors } = minifySync("bundle.js", script, { compress: { target: "es2023" }, mangle: true, ...mangleProps });
   if (errors.length > 0) throw new Error(`Cannot minify the playground: ${errors[0]?.message}`);
   return code;
+}
+
+/** Zstandard in base64. Empty before Node.js 22.15, which cannot write it. Higher levels take seconds. */
+function packed(script: string): string {
+  const { zstdCompressSync } = zlib as { zstdCompressSync?: (text: string, options: object) => Buffer };
+  // ZSTD_c_compressionLevel
+  const levelKey = 100;
+  return zstdCompressSync?.(script, { params: { [levelKey]: 12 } }).toString("base64") ?? "";
 }
 
 /** HTML, "Restrictions for contents of script elements". These sequences occur only in strings and regular expressions. */
