@@ -159,8 +159,9 @@ describeNeeding(["chromium"], "the dashboard in the playground", () => {
     await browser.see("select[aria-label=Pod]", /^(web-\S+ \(Running\)){3}$/);
     const pod = (await texts("select[aria-label=Pod] option"))[2]?.split(" ")[0] ?? "";
     await browser.see(".container-log", /^Listening/);
-    await browser.choose(".object-detail label", "Timestamps");
+    // In this order, a line with a timestamp can only be of the chosen pod.
     await browser.fill("select[aria-label=Pod]", pod);
+    await browser.choose(".object-detail label", "Timestamps");
     const line = await browser.see(".container-log", /^[\d-]+T[\d:.]+Z Listening.*/);
     const downloadPath = temporaryDirectory();
     await (await browser.page.createCDPSession()).send("Browser.setDownloadBehavior", { behavior: "allow", downloadPath });
