@@ -75,12 +75,12 @@ function applyPatch(call: Call, document: JSONObject, request: PatchRequest): JS
         return applyJSONPatch(document, request.patch);
       case "merge":
         if (request.patch === null) throw new PatchError("MALFORMED", "Invalid JSON Patch");
-        if (!isJSONObject(request.patch)) throw new PatchError("MALFORMED", "error decoding patch: json: cannot unmarshal into a map");
+        if (!isJSONObject(request.patch)) throw notAMap(request.patch);
         return applyMergePatch(document, request.patch);
       default: {
         const schema = call.endpoint.resource.codec.patchSchema(kindOf(call));
         invariant(schema !== undefined, () => "a built-in kind has no patch schema");
-        if (!isJSONObject(request.patch)) throw new PatchError("MALFORMED", "error decoding patch: json: cannot unmarshal into a map");
+        if (!isJSONObject(request.patch)) throw notAMap(request.patch);
         return applyStrategicMergePatch(document, request.patch, schema);
       }
     }
@@ -88,4 +88,9 @@ function applyPatch(call: Call, document: JSONObject, request: PatchRequest): JS
     if (error instanceof PatchError) throw patchErrorToStatus(error);
     throw error;
   }
+}
+
+function notAMap(patch: JSONValue): PatchError {
+  const what = Array.isArray(patch) ? "array" : typeof patch;
+  return new PatchError("MALFORMED", `error decoding patch: json: cannot unmarshal ${what} into Go value of type map[string]interface {}`);
 }

@@ -94,6 +94,7 @@ it("streams no lists as 1.33", async () => {
 
 it.each([
   ["apply-patch+yaml", "null", "invalid object type: /, Kind="],
+  ["merge-patch+json", "[]", "error decoding patch: json: cannot unmarshal array into Go value of type map[string]interface {}"],
   ["merge-patch+json", "null", "Invalid JSON Patch"],
   ["json-patch+json", '[{"op":"add","path":"","value":"b"}]', "the server rejected our request due to an error in our request"],
 ])("refuses the %s %s", async (type, body, message) => {
