@@ -55,13 +55,16 @@ describeLab("a lab of another Kubernetes version", () => {
   });
 
   it("refuses a feature gate by name, and restarts on 1.34 with its objects", async () => {
+    // Only 1.33 shows the absent time of a template.
+    const absentTime = '"creationTimestamp":null,';
     const before = await deployment();
+    expect(before).toContain(absentTime);
     await reader.type("lenj down");
     await expect(reader.type("lenj up --component-arg scheduler:--feature-gates=MemoryQoS=true")).rejects.toThrow(
       "feature gate MemoryQoS=true is not supported",
     );
     await reader.type("lenj up --kubernetes-version 1.34");
-    expect([await serverVersion(), await deployment()]).toEqual(["v1.34.0", before]);
+    expect([await serverVersion(), await deployment()]).toEqual(["v1.34.0", before.replace(absentTime, "")]);
     expect(await groups()).toContain("resource.k8s.io/v1");
     await nodesReport("v1.34.0");
     await lab.must(["scale", "deployment/web", "--replicas=2"]);

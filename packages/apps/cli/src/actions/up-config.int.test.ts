@@ -43,10 +43,9 @@ it("expands ~, and reads the options of mounts", () => {
 });
 
 it("refuses a kind file with all settings that it cannot honour", () => {
-  const patch =
-    "{ kind: ClusterConfiguration, apiServer: { extraArgs: { watch-cache: 'false', event-ttl: 5m, tls-min-version: VersionTLS13 } } }";
+  const patch = "{ kind: ClusterConfiguration, apiServer: { extraArgs: { watch-cache: 'false', event-ttl: 5m, tls-sni-cert-key: a } } }";
   const text = `{ kind: Cluster, apiVersion: kind.x-k8s.io/v1alpha4, networking: { kubeProxyMode: none }, kubeadmConfigPatches: ["${patch}"] }`;
-  expect(() => read(text)).toThrow(/settings:\n {2}networking.kubeProxyMode\n.*watch-cache\n.*tls-min-version\nChange or remove them/);
+  expect(() => read(text)).toThrow(/settings:\n {2}networking.kubeProxyMode\n.*watch-cache\n.*tls-sni-cert-key\nChange or remove them/);
 });
 
 it("says where the settings of kubelets have no effect", () => {

@@ -147,6 +147,18 @@ describe("answerQuestion()", () => {
     expect(ask("empty.default.svc.cluster.local").rcode).toBe("NXDOMAIN");
   });
 
+  it("reads the null that stands for a slice's empty lists", () => {
+    const askWith = (lists: object) =>
+      answerQuestion(
+        { name: "db.default.svc.cluster.local", type: "A" },
+        { ...view, slices: () => [{ ...dbSlice, ...lists }] },
+        "cluster.local",
+        1,
+      );
+    expect(askWith({ endpoints: null, ports: null }).rcode).toBe("NXDOMAIN");
+    expect(askWith({ ports: null }).answers.map(({ data }) => data)).toEqual(["10.244.1.2", "10.244.2.3"]);
+  });
+
   it("gives the endpoints of any service by their own names", () => {
     expect(data("10-244-3-9.web.default.svc.cluster.local")).toEqual(["10.244.3.9"]);
   });

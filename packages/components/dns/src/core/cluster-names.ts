@@ -91,8 +91,10 @@ function recordsOf(targets: readonly Target[]): Found {
 }
 
 /** Only ready endpoints have names. For `publishNotReadyAddresses`, the EndpointSlice controller marks all as ready. */
-function endpointTargets({ endpoints = [], ports = [] }: discoveryv1.EndpointSlice, suffix: string): Target[] {
-  return endpoints
+function endpointTargets(slice: discoveryv1.EndpointSlice, suffix: string): Target[] {
+  // The API shows both lists as null when they are empty.
+  const ports = slice.ports ?? [];
+  return (slice.endpoints ?? [])
     .filter(({ conditions }) => conditions?.ready !== false)
     .flatMap(({ addresses = [], hostname }) =>
       addresses.flatMap((ip) => {

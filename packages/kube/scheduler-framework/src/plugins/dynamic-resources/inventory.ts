@@ -101,9 +101,9 @@ function isFor(node: SelectableNode, { nodeName, allNodes, nodeSelector }: Place
 }
 
 function devicesFor(node: SelectableNode, slice: resourcev1.ResourceSlice): DeviceChoice[] {
-  const { driver = "", pool, devices = [] } = slice.spec ?? {};
+  const { driver = "", pool, devices } = slice.spec ?? {};
   const name = pool?.name ?? "";
-  return devices
+  return (devices ?? [])
     .filter((device) => isFor(node, placeOf({ slice, device })))
     .map((device) => ({ id: deviceID(driver, name, device.name), driver, pool: name, device, slice }));
 }

@@ -45,7 +45,7 @@ export function validateResourceSlice({ spec }: resourcev1.ResourceSlice, old?: 
         ),
       );
   }
-  if ((sharedCounters !== undefined || isGivenEmpty(spec, "sharedCounters")) && devices !== undefined)
+  if ((sharedCounters !== undefined || isGivenEmpty(spec, "sharedCounters")) && devices != null)
     errors.push(invalid(path, "", "only one of `sharedCounters` or `devices` is allowed"));
   const names = (items: readonly { readonly name: string }[] | undefined): string[] => (items ?? []).map(({ name }) => name);
   const limit = (devices ?? []).some(isRich) ? most.richDevices : most.devices;
