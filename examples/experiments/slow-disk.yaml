@@ -4,7 +4,7 @@ description: >-
   leader's. A replica whose disk is full ends, and comes back when there is room.
 load:
   writes: { clients: 4 }
-duration: 40s
+duration: 50s
 faults:
   - at: 3s
     io-fault: store/follower
