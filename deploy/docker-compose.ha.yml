@@ -55,6 +55,7 @@ x-node: &node
       --cluster-dns=10.96.0.10
       --cluster-domain=cluster.local
       --node-status-update-frequency=5s
+      --node-lease-duration-seconds=16
       --shutdown-grace-period=30s
       --shutdown-grace-period-critical-pods=10s
       --eviction-hard=memory.available<100Mi

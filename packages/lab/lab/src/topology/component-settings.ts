@@ -60,7 +60,7 @@ const upstreamFlags: Readonly<Partial<Record<ProcessKind, UpstreamFlags>>> = {
     ],
   },
   kubelet: {
-    without: ["shutdown-grace-period", "shutdown-grace-period-critical-pods", "preloaded-images-url"],
+    without: ["shutdown-grace-period", "shutdown-grace-period-critical-pods", "preloaded-images-url", "node-lease-duration-seconds"],
     added: () => [
       "--anonymous-auth=false",
       "--authentication-token-webhook",

@@ -24,6 +24,7 @@ import { apiSocketOf, type LabConfig, type LabPaths } from "./config.js";
 import { realGroupsOf } from "./group-nodes.js";
 import { hostDNSArgsOf } from "./host-access.js";
 import { localPathArgsOf } from "./local-paths.js";
+import { nodeGraceSeconds } from "./nodes.js";
 import type { ProcessSpec } from "./spec.js";
 
 /** Where hosts and nodes find the lab's volumes; on the host they are in hosts/volumes of the state directory. */
@@ -157,7 +158,7 @@ export function controllerManagerProcess(config: LabConfig, paths: LabPaths): Pr
       ...provisioningArgsOf(config, paths),
       // A lab is for watching failures: noticed in seconds, where upstream's 50 s suit a data centre.
       "--node-monitor-period=1s",
-      "--node-monitor-grace-period=16s",
+      `--node-monitor-grace-period=${nodeGraceSeconds}s`,
     ],
   };
 }

@@ -49,6 +49,12 @@ export const runtimeSocket = "unix:///run/lenj/runtime.sock";
 /** How long pods of a node may take to end when it is shut down, and how much of it is for critical ones. */
 export const shutdownSeconds = { total: 30, critical: 10 } as const;
 
+/**
+ * How long a node may be silent, and the duration of its Lease, which a kubelet renews every quarter. The rest outlasts any outage of the API
+ * that the controller manager survives as the leader, so such an outage does not make a node NotReady.
+ */
+export const nodeGraceSeconds = 16;
+
 export const containerdSocket = "unix:///run/containerd/containerd.sock";
 
 const manifestsPath = "/etc/kubernetes/manifests";
@@ -95,6 +101,7 @@ export function nodeProcesses({ name, address, group }: LabNode, config: LabConf
       // Both are one directory, but only the node's path has the user's mounts.
       `--pod-manifest-path=${config.mounts?.some(({ nodePath }) => nodePath.startsWith(manifestsPath)) ? manifestsPath : `${folder}/manifests`}`,
       "--node-status-update-frequency=5s",
+      `--node-lease-duration-seconds=${nodeGraceSeconds}`,
       `--shutdown-grace-period=${shutdownSeconds.total}s`,
       `--shutdown-grace-period-critical-pods=${shutdownSeconds.critical}s`,
       // How full the machine's own disk is, is no reason to end the lab's pods.

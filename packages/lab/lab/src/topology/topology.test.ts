@@ -37,6 +37,18 @@ describe("the plan of a lab", () => {
     ]);
   });
 
+  it("gives a node time for a heartbeat after the longest outage of the API that a leader survives", () => {
+    const secondsOf = (name: string, flag: string): number =>
+      Number.parseInt(
+        find(name)
+          .args.find((arg) => arg.startsWith(`--${flag}=`))
+          ?.split("=")[1] ?? "",
+        10,
+      );
+    const [heartbeat, renewDeadline] = [secondsOf("node-1/kubelet", "node-lease-duration-seconds") / 4, 10];
+    expect(secondsOf("controller-manager-1", "node-monitor-grace-period")).toBeGreaterThan(heartbeat + renewDeadline);
+  });
+
   it("lets kubelets wait for the attachment of a volume only if the controller manager is Lenj's", () => {
     const components = { "controller-manager": { binary: "/bin/kube-controller-manager" } };
     expect(find("node-1/kubelet").args).not.toContain("--skip-folder-attach");
