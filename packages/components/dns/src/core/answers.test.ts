@@ -67,6 +67,21 @@ describe("answerQuestion()", () => {
     for (const name of ["other-control-plane.cluster.local", "other-worker"]) expect(fixed(name).rcode).toBe("NXDOMAIN");
   });
 
+  it("names the Service kube-dns as the zone's name server", () => {
+    const withDNS = {
+      ...view,
+      service: (namespace: string, name: string) => (`${namespace}/${name}` === "kube-system/kube-dns" ? dual : undefined),
+    };
+    const answer = (name: string, type: string) => answerQuestion({ name, type }, withDNS, "cluster.local", 1);
+    const server = "kube-dns.kube-system.svc.cluster.local";
+    expect(answer("cluster.local", "NS")).toMatchObject({
+      answers: [{ name: "cluster.local", type: "NS", data: server }],
+      additionals: ["10.96.0.8", "fd00:10:96::8"].map((data) => ({ name: server, data })),
+    });
+    expect(answer("ns.dns.cluster.local", "A").answers).toMatchObject([{ name: "ns.dns.cluster.local", data: "10.96.0.8" }]);
+    expect(answer("svc.cluster.local", "NS")).toMatchObject({ rcode: "NOERROR", answers: [] });
+  });
+
   it("gives a service's cluster IP, whatever the case of the name", () => {
     expect(data("web.default.svc.cluster.local")).toEqual(["10.96.0.7"]);
     expect(ask("WEB.default.svc.Cluster.Local").answers[0]).toMatchObject({ name: "WEB.default.svc.Cluster.Local", data: "10.96.0.7" });

@@ -60,7 +60,7 @@ export function answerQuestion(
       rcode: "NOERROR",
       answers: [...aliases, ...records],
       authorities: [],
-      additionals: records.some((record) => record.type === "SRV") ? (found.additionals ?? []) : [],
+      additionals: records.some(({ type }) => type === "SRV" || type === "NS") ? (found.additionals ?? []) : [],
     };
   }
 }

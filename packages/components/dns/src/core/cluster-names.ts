@@ -28,7 +28,12 @@ const exists: Found = { records: [] };
 /** `labels` are those before the domain, in order and in lower case: ["web", "default", "svc"]. */
 export function findInZone(labels: readonly string[], view: ClusterView, domain: string): Found {
   const kind = labels.at(-1);
-  if (kind === undefined) return exists;
+  if (kind === undefined || labels.join(".") === "ns.dns") {
+    // The zone's name server is the Service in front of this server.
+    const { records = [], additionals = [] } = findService(["kube-dns"], "kube-system", view, domain) ?? {};
+    if (kind !== undefined) return { records: records.filter(({ type }) => type !== "SRV") };
+    return { records: unique(additionals.map(({ name }) => ({ type: "NS", data: name }))), additionals };
+  }
   if (kind === "dns-version" && labels.length === 1) return { records: [{ type: "TXT", data: "1.1.0" }] };
   if (kind !== "svc" && kind !== "pod") return undefined;
   const namespace = labels.at(-2);

@@ -4,7 +4,7 @@
 export const ttlSeconds = 30;
 
 export type RecordData =
-  | { readonly type: "A" | "AAAA" | "CNAME" | "PTR"; readonly data: string }
+  | { readonly type: "A" | "AAAA" | "CNAME" | "NS" | "PTR"; readonly data: string }
   | {
       readonly type: "SRV";
       readonly data: { readonly priority: number; readonly weight: number; readonly port: number; readonly target: string };

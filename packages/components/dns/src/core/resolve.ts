@@ -41,7 +41,7 @@ export function resolve(question: Question, sources: Sources, depth = 0): Resolu
   const block = sources.blocks.find(({ zone }) => isInZone(asked, zone));
   if (block === undefined) return { reply: { rcode: "REFUSED" } };
   if (block.isClosed === true && asked.startsWith(apiServerName)) return { reply: sources.cluster(question) };
-  if (block.isClosed === true || depth > depthMax) return { reply: { rcode: "SERVFAIL" } };
+  if (block.isClosed === true || depth > depthMax) return { reply: { rcode: "SERVFAIL", isLoop: depth > depthMax } };
   const rewrite = applyRewrites(block.rewrites, asked);
   if (rewrite === undefined) return lookUp(question, block, sources, depth);
   const revert = (records: readonly WireRecord[] = []): WireRecord[] => records.map(rewrite.revert);
@@ -60,9 +60,9 @@ function lookUp(question: Question, block: ServerBlock, sources: Sources, depth:
   const found = block.kubernetes && askCluster(question, block.kubernetes, sources);
   if (found !== undefined && found.outside === undefined) return { reply: found };
   if (found?.outside !== undefined && found.answers.length > 0)
-    // CoreDNS does not pass on that the alias's target is missing.
-    return then(resolve({ name: found.outside, type: question.type }, sources, depth + 1), ({ rcode, answers = [] }) =>
-      rcode === "NOERROR" || rcode === "NXDOMAIN" ? { rcode: "NOERROR", answers: [...found.answers, ...answers] } : { rcode: "SERVFAIL" },
+    // Whatever keeps CoreDNS from resolving the target, it responds with the alias.
+    return then(resolve({ name: found.outside, type: question.type }, sources, depth + 1), (reply) =>
+      reply.isLoop === true ? reply : { rcode: "NOERROR", answers: [...found.answers, ...(reply.answers ?? [])] },
     );
   const forward = block.forwards.find(({ zone, except }) => isInZone(name, zone) && !except.some((one) => isInZone(name, one)));
   return forward === undefined ? { reply: { rcode: "SERVFAIL" } } : { forward, question };

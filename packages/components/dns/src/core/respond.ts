@@ -12,6 +12,8 @@ export interface Reply {
   readonly rcode: ResponseCode;
   /** Whether this server itself is the source; by default it is for all but refusals. */
   readonly isAuthoritative?: boolean;
+  /** Rewrites and aliases led in a circle. */
+  readonly isLoop?: boolean;
   readonly answers?: readonly WireRecord[];
   readonly authorities?: readonly WireRecord[];
   readonly additionals?: readonly WireRecord[];

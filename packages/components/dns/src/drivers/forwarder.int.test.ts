@@ -96,6 +96,12 @@ describe("Forwarder", () => {
     expect(await resolver.resolve4("alias.default.svc.cluster.local")).toEqual(["192.0.2.0", "192.0.2.1"]);
   });
 
+  it("responds with the alias alone when no server resolves its target", async () => {
+    const resolver = await cluster([{ address: "127.0.0.1", port: await freePort() }]);
+    await expect(resolver.resolve4("far.test")).rejects.toMatchObject({ code: "ESERVFAIL" });
+    expect(await resolver.resolve4("alias.default.svc.cluster.local").catch(({ code }) => (code === "ENODATA" ? [] : code))).toEqual([]);
+  });
+
   it("keeps the cluster's own names to itself", async () => {
     const upstream = await outside();
     const resolver = await cluster([upstream]);

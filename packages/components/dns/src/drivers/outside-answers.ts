@@ -8,7 +8,7 @@ import type { WireRecord } from "../core/encode-message.js";
 import type { Resolution } from "../core/resolve.js";
 import type { Reply, ResponseCode } from "../core/respond.js";
 import type { Query } from "./dns-server.js";
-import { Forwarder } from "./forwarder.js";
+import { ForwardError, Forwarder } from "./forwarder.js";
 
 const passedCodes: Readonly<Record<string, ResponseCode>> = { NOERROR: "NOERROR", NXDOMAIN: "NXDOMAIN" };
 /** The endpoints of a Service change, so lists go out of use. */
@@ -24,7 +24,7 @@ export class OutsideAnswers {
     private readonly nowMs: () => number,
   ) {}
 
-  /** Rejects with ForwardError. */
+  /** Rejects with ForwardError if the query is passed on unchanged. */
   async answer(query: Query, { forward, question, finish }: Exclude<Resolution, { reply: Reply }>): Promise<Reply | Buffer> {
     // Without any server the name does not exist: resolvers wait for servers that refuse.
     if (this.defaults.length === 0 && forward.servers.every((server) => server === resolvConf)) {
@@ -37,7 +37,10 @@ export class OutsideAnswers {
       forward.servers.flatMap((server) => (server === resolvConf ? this.defaults : locateServer(server, transport, this.view))),
     );
     if (isPassedOn) return forwarder.forward(query.message, transport);
-    const found = await forwarder.lookUp(question, transport);
+    const found = await forwarder.lookUp(question, transport).catch((error: unknown) => {
+      if (!(error instanceof ForwardError)) throw error;
+      return { rcode: "SERVFAIL", answers: [], authorities: [] };
+    });
     const reply: Reply = {
       rcode: passedCodes[(found as unknown as { rcode: string }).rcode] ?? "SERVFAIL",
       isAuthoritative: false,
