@@ -15,6 +15,8 @@ export const masqueradeMark = "0x4000";
 export interface RulePlanOptions {
   /** All pods' addresses; traffic from outside of it to a service is masqueraded. Empty: nothing is known of them. */
   readonly clusterCIDR: string;
+  /** Those of the ServiceCIDRs. Traffic to an address in them that no Service has is dropped. */
+  readonly serviceRanges?: readonly string[];
   /** Addresses of this node that serve node ports. */
   readonly nodeIPs: readonly string[];
   /** Of all addresses here; default: IPv4. */
@@ -85,6 +87,8 @@ interface BaseChain {
   readonly rules: readonly string[];
 }
 
+const outgoingChecks = ["ct state new jump endpoints-check", "ct state new jump cluster-ips-check"];
+
 /** Base chains by name. Destinations are rewritten at -100: what carries a service's address after that has no endpoint. */
 const baseChains: Readonly<Record<string, BaseChain>> = {
   "firewall-prerouting": { hook: "type filter hook prerouting priority -110", rules: ["ct state new jump firewall-check"] },
@@ -99,8 +103,8 @@ const baseChains: Readonly<Record<string, BaseChain>> = {
       "ct status dnat IP saddr . IP daddr @hairpin masquerade fully-random",
     ],
   },
-  "filter-forward": { hook: "type filter hook forward priority 0", rules: ["ct state new jump endpoints-check"] },
-  "filter-output": { hook: "type filter hook output priority -90", rules: ["ct state new jump endpoints-check"] },
+  "filter-forward": { hook: "type filter hook forward priority 0", rules: outgoingChecks },
+  "filter-output": { hook: "type filter hook output priority -90", rules: outgoingChecks },
   "filter-input": { hook: "type filter hook input priority 0", rules: ["ct state new jump endpoints-check"] },
 };
 
@@ -113,14 +117,12 @@ const plainChains: Readonly<Record<string, readonly string[]>> = {
   "endpoints-check": [
     "IP daddr . meta l4proto . th dport vmap @no-endpoint-services",
     "IP daddr @nodeport-ips meta l4proto . th dport vmap @no-endpoint-nodeports",
-    // A port that the service does not have.
-    "IP daddr @cluster-ips goto reject-connection",
   ],
   "firewall-check": ["IP daddr . meta l4proto . th dport vmap @firewall-ips"],
 };
 
 function fixedParts(options: RulePlanOptions): string[] {
-  const { nodeIPs, family = "IPv4" } = options;
+  const { nodeIPs, serviceRanges = [], family = "IPv4" } = options;
   const { ip, addressType } = wordsOf[family];
   const layout = layoutOf(family);
   const add = (kind: string, rest: string): string =>
@@ -128,7 +130,9 @@ function fixedParts(options: RulePlanOptions): string[] {
   const shared = protocols.map(
     (protocol) => [sharedChain(protocol), [...masqueradeFromOutside(options), ...sharedRules(protocol, options)]] as const,
   );
-  const plain = [...Object.entries(plainChains), ...shared];
+  // A port that the Service does not have, then an address that no Service has.
+  const unknown = ["IP daddr @cluster-ips goto reject-connection", ...serviceRanges.map((range) => `IP daddr ${range} drop`)];
+  const plain = [...Object.entries({ ...plainChains, "cluster-ips-check": unknown }), ...shared];
   const chains = plain.map(([name]) => add("chain", name));
   for (const [name, { hook }] of Object.entries(baseChains)) chains.push(add("chain", `${name} { ${hook}; }`));
   const rules = [...plain, ...Object.entries(baseChains).map(([name, chain]) => [name, chain.rules] as const)];

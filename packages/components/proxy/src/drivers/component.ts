@@ -54,7 +54,7 @@ async function start(options: ProxyOptions, context: ComponentContext): Promise<
   });
   health.register("rules-synced", () => {
     if (!loop.hasSynced) throw new Error("The kernel's rules are not up to date");
-  }, ["readyz", "healthz"]);
+  }, ["readyz"]);
   const serve = async (role: "health" | "metrics", text: string): Promise<{ close(): Promise<void> } | undefined> => {
     const bind = parseBindAddress(text);
     return bind && serveStatus({ ...bind, role, clock, health, metrics, mode: options.proxyMode, state: () => loop.state });

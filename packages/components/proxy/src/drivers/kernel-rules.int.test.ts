@@ -132,6 +132,14 @@ describeNeeding(["root", "ip", "nft", "conntrack"], "rules in the kernel", () =>
     expect(inNamespace([formatFullSync(rules, options)], askMany("10.96.0.7", 81, 1))).toEqual(["ECONNREFUSED"]);
   });
 
+  it("drop traffic to an address of a ServiceCIDR that no Service has", () => {
+    const ranged = { ...options, serviceRanges: ["10.96.0.0/16", "10.96.0.0/24"] };
+    const script = formatFullSync(planRules([port({ clusterEndpoints: two })], ranged), ranged);
+    const send = `(ask) => new Promise((resolve) => require("node:dgram").createSocket("udp4").send("x", 53, "10.96.0.8", resolve))
+      .then(async (error) => [error?.code, await ask("10.96.0.7", 81), await ask("10.96.0.7", 80)])`;
+    expect(inNamespace([script], send)).toEqual(["EPERM", "ECONNREFUSED", expect.stringMatching(/^10\.244\./)]);
+  });
+
   it("let only allowed clients in at a load balancer's address", () => {
     const balanced = { clusterEndpoints: two, externalIPs: ["192.0.2.1"], loadBalancerIPs: ["192.0.2.1"] };
     const scripts = (sourceRanges: string[]) => [formatFullSync(planRules([port({ ...balanced, sourceRanges })], options), options)];

@@ -1,9 +1,10 @@
 // Services on this node: their rules, the flows that the kernel must forget, and their health check ports.
 import type { Logger } from "@lenj/base";
 import { type Informer, type InformerFactory, type InformerHandler, type KubeObject, resources } from "@lenj/client";
-import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
+import type { corev1, discoveryv1, networkingv1 } from "@lenj/proto/k8s";
 import { observeServiceHealth } from "../core/health-checks.js";
-import { type IPFamily, rangeOf } from "../core/ip-family.js";
+import { familyOf, type IPFamily, rangeOf } from "../core/ip-family.js";
+import { inStandardForm } from "../core/ip-ranges.js";
 import { nodeInternalIP } from "../core/route-plan.js";
 import type { RulePlanOptions } from "../core/rule-plan.js";
 import { observeServicePorts, ownerKeyOf, type ProxiedNode, type ServicePort, serviceKeyOf } from "../core/service-map.js";
@@ -12,6 +13,7 @@ import { HealthPorts } from "./health-ports.js";
 import { kernelFamilies } from "./kernel-families.js";
 import { KernelRules, probeNumgen } from "./kernel-rules.js";
 
+const serviceCIDRs = { group: "networking.k8s.io", version: "v1", resource: "servicecidrs" };
 const zoneLabel = "topology.kubernetes.io/zone";
 const serviceIndex = "service";
 /** Has the few Services with a health check port, under its own name. */
@@ -41,6 +43,7 @@ export class ServiceKeeper {
   readonly #healthPorts: HealthPorts;
   readonly #services: Informer<corev1.Service>;
   readonly #slices: Informer<discoveryv1.EndpointSlice>;
+  readonly #ranges: Informer<networkingv1.ServiceCIDR>;
   readonly #hasNumgen = probeNumgen();
 
   constructor(readonly options: ServiceKeeperOptions) {
@@ -52,6 +55,12 @@ export class ServiceKeeper {
     this.#services.addIndex(checkedIndex, ({ spec }) => ((spec?.healthCheckNodePort ?? 0) === 0 ? [] : [checkedIndex]));
     this.#services.addHandler(this.#noteChanges(serviceKeyOf));
     this.#slices.addHandler(this.#noteChanges(ownerKeyOf));
+    this.#ranges = informers.informer<networkingv1.ServiceCIDR>(serviceCIDRs);
+    this.#ranges.addHandler({ onAdd: options.onChange, onUpdate: options.onChange, onDelete: options.onChange });
+  }
+
+  get families(): IPFamily[] {
+    return [...this.#kept.keys()];
   }
 
   /** Brings the kernel to the services as they are. Rejects when it refused. */
@@ -59,10 +68,18 @@ export class ServiceKeeper {
     const { nodeName, clusterCIDR } = this.options;
     const hasNumgen = await this.#hasNumgen;
     const own = nodes.find((node) => node.metadata?.name === nodeName);
+    const ranges = this.#ranges.lister.list().flatMap(({ spec }) => (spec?.cidrs ?? []).map(inStandardForm));
     const result = { services: 0, rulesChanged: false, flowsForgotten: 0 };
     for (const family of kernelFamilies) {
       const nodeIP = own && nodeInternalIP(own, family);
-      const options = { clusterCIDR: rangeOf(clusterCIDR, family), nodeIPs: nodeIP === undefined ? [] : [nodeIP], family, hasNumgen };
+      const serviceRanges = ranges.filter((range) => familyOf(range) === family).sort();
+      const options = {
+        clusterCIDR: rangeOf(clusterCIDR, family),
+        serviceRanges,
+        nodeIPs: nodeIP === undefined ? [] : [nodeIP],
+        family,
+        hasNumgen,
+      };
       if (family === "IPv6" && options.clusterCIDR === "" && nodeIP === undefined) continue;
       const node = { name: nodeName, zone: own?.metadata?.labels?.[zoneLabel] ?? "" };
       const kept = this.#keptFor(family, node, options);

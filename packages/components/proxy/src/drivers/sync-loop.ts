@@ -1,4 +1,4 @@
-// Watches Services, EndpointSlices and Nodes and keeps the kernel at what they say.
+// Watches Services, EndpointSlices, ServiceCIDRs and Nodes and keeps the kernel at what they say.
 //
 // Y1. A change is applied at once, or `minSyncPeriodMs` after the last sync; changes in between are one sync.
 // Y2. A failed sync is tried again after `retryMs`; the loop itself never ends by it.
@@ -7,7 +7,7 @@ import { defined, delay, Notifier } from "@lenj/base";
 import { type Informer, type InformerFactory, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { Counter, Gauge, Histogram, type Registry } from "prom-client";
-import { type ProxyState, removalTaint } from "../core/proxy-health.js";
+import { isProxyHealthy, type ProxyState, removalTaint } from "../core/proxy-health.js";
 import { planRoutes } from "../core/route-plan.js";
 import { rememberHalfClosed } from "./conntrack-timeouts.js";
 import { PodNetwork } from "./pod-network.js";
@@ -36,9 +36,9 @@ export class SyncLoop {
   readonly #failures: Counter;
   readonly #lastSync: Gauge;
   readonly #changes = new Notifier();
-  #syncedOnce = false;
   #isFailing = false;
-  #lastSyncMs = 0;
+  #lastSyncMs: number | undefined;
+  #pendingSinceMs: number | undefined;
   /** What the next sync must not assume to be in the kernel. */
   #doubt: "routes" | "tables" | undefined;
 
@@ -47,7 +47,7 @@ export class SyncLoop {
     const onChange = (): void => this.#changes.notify();
     this.#podNetwork = new PodNetwork(options.clusterCIDR);
     this.#serviceKeeper = options.servesServices
-      ? new ServiceKeeper({ ...options, onChange, isHealthy: () => !this.#isFailing })
+      ? new ServiceKeeper({ ...options, onChange, isHealthy: () => isProxyHealthy(this.state, options.clock.wallMs()) })
       : undefined;
     this.#nodes = informers.informer<corev1.Node>(resources.nodes, { transform: keepNetworkOfNode });
     this.#nodes.addHandler({ onAdd: onChange, onUpdate: onChange, onDelete: onChange });
@@ -70,11 +70,12 @@ export class SyncLoop {
 
   /** True once the kernel was brought to a complete state, except while the latest sync has failed. */
   get hasSynced(): boolean {
-    return this.#syncedOnce && !this.#isFailing;
+    return this.#lastSyncMs !== undefined && !this.#isFailing;
   }
 
   get state(): ProxyState {
-    return { hasSynced: this.hasSynced, lastSyncMs: this.#lastSyncMs, node: this.#nodes.lister.get(undefined, this.options.nodeName) };
+    const node = this.#nodes.lister.get(undefined, this.options.nodeName);
+    return { lastSyncMs: this.#lastSyncMs, pendingSinceMs: this.#pendingSinceMs, families: this.#serviceKeeper?.families ?? [], node };
   }
 
   async run(signal: AbortSignal): Promise<void> {
@@ -85,7 +86,9 @@ export class SyncLoop {
       await this.#changes.wait(clock, undefined, signal);
       signal.throwIfAborted();
       try {
+        this.#pendingSinceMs ??= clock.wallMs();
         await this.#sync();
+        this.#pendingSinceMs = undefined;
         this.#isFailing = false;
         await delay(clock, minSyncPeriodMs, signal);
       } catch (error) {
@@ -115,21 +118,21 @@ export class SyncLoop {
 
   async #sync(): Promise<void> {
     const { clock, nodeName, logger } = this.options;
+    const isFirst = this.#lastSyncMs === undefined;
     const startedMs = clock.monotonicMs();
     if (this.#doubt === "tables") this.#serviceKeeper?.forget();
     if (this.#doubt !== undefined) this.#podNetwork.forget(this.#doubt === "tables");
     this.#doubt = undefined;
     const nodes = this.#nodes.lister.list();
     const services = await this.#serviceKeeper?.sync(nodes);
-    if (!this.#syncedOnce && services !== undefined) rememberHalfClosed(this.options.closeWaitMs, logger);
+    if (isFirst && services !== undefined) rememberHalfClosed(this.options.closeWaitMs, logger);
     const routesChanged = await this.#podNetwork.sync(planRoutes(nodes, nodeName));
     const tookMs = clock.monotonicMs() - startedMs;
     this.#durations.observe(tookMs / 1_000);
     this.#lastSyncMs = clock.wallMs();
     this.#lastSync.set(this.#lastSyncMs / 1_000);
-    if (!this.#syncedOnce || services?.rulesChanged === true || routesChanged)
+    if (isFirst || services?.rulesChanged === true || routesChanged)
       logger.info("Synced", { ...services, routesChanged, tookMs: Math.round(tookMs) });
-    this.#syncedOnce = true;
   }
 }
 
