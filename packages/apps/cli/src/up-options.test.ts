@@ -204,7 +204,8 @@ it("refuses a port that is published twice", () =>
   expect(() => parsePublished("8080:b", parsePublished("8080:a"))).toThrow("published twice"));
 
 it.each([
-  ["s,label:a=2,label:b=2,taint:t:NoSchedule,cpu=1", []],
+  ["s,label:a=1,taint:t:NoSchedule,cpu=1", []],
+  ["s,label:a=2,taint:t:NoSchedule", ["keep their old labels"]],
   ["s,taint:t:NoSchedule", ["keep their old labels"]],
   ["s,label:a=1,max=1", ["keep their old labels", "above its max of 1"]],
   ["other", []],

@@ -1,6 +1,6 @@
 // Turns the options of `lenj up` and the configuration of the previous start into a lab's configuration. Pure.
 
-import { coded, kubernetesRelease, plural } from "@lenj/base";
+import { coded, equalJSON, kubernetesRelease, plural } from "@lenj/base";
 import {
   type ClockOptions,
   type Components,
@@ -308,8 +308,7 @@ export function describeGroupChanges(config: Pick<LabConfig, "nodeGroups">, last
   const earlier = (last?.nodeGroups ?? []).map(parseNodeGroup);
   return (config.nodeGroups ?? []).map(parseNodeGroup).flatMap(({ name, max, labels, taints }) => {
     const before = earlier.find((group) => group.name === name) ?? { max, labels, taints };
-    const isKept =
-      Object.keys(before.labels).some((key) => !Object.hasOwn(labels, key)) || JSON.stringify(before.taints) !== JSON.stringify(taints);
+    const isKept = !equalJSON([before.labels, before.taints], [labels, taints]);
     const remedy = `\`kubectl delete node -l ${groupLabel}=${name} --wait=false\` makes them register again`;
     return [
       ...(isKept ? [`existing nodes of the group ${name} keep their old labels and taints: ${remedy}`] : []),

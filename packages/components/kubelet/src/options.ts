@@ -47,7 +47,7 @@ export const kubeletFlags = {
   "max-pods": intFlag("Maximum number of pods on the node", 110),
   "pod-max-pids": intFlag("Maximum number of processes per pod; -1 for no limit", -1),
   "pod-infra-container-image": stringFlag("Accepted and ignored: the runtime chooses its sandbox image"),
-  "node-labels": mapFlag("Labels of the node, which each start of the kubelet sets"),
+  "node-labels": mapFlag("Labels of the Node when the kubelet registers it"),
   "register-with-taints": listFlag("Taints of the node when it registers: key=value:effect"),
   "register-node": boolFlag("Register with the api-server", true),
   "register-schedulable": boolFlag("Register as schedulable", true),

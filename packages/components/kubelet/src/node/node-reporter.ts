@@ -9,6 +9,7 @@ import { formatMicroTime, formatTime } from "@lenj/apimachinery";
 import { type Clock, ignoring, type Logger, Notifier, pause, type TaskGroup } from "@lenj/base";
 import { type ApiClient, type EventRecorder, isAlreadyExists, isConflict, isNotFound, resources } from "@lenj/client";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
+import { isDefaultLabel } from "./core/default-labels.js";
 import {
   conditionEvents,
   hasNewResources,
@@ -153,7 +154,7 @@ export class NodeReporter {
   // Only the labels of the operating system and the architecture are restored at any time.
   async #reconcileLabels(node: corev1.Node, signal: AbortSignal): Promise<void> {
     const wanted = Object.entries({ ...nodeLabels(this.options.facts()), ...this.options.labels }).filter(
-      ([key]) => this.#areLabelsDue || key === "kubernetes.io/os" || key === "kubernetes.io/arch",
+      ([key]) => (this.#areLabelsDue && isDefaultLabel(key)) || key === "kubernetes.io/os" || key === "kubernetes.io/arch",
     );
     const missing = Object.fromEntries(wanted.filter(([key, value]) => node.metadata?.labels?.[key] !== value));
     const lacksAnnotation = this.#areLabelsDue && node.metadata?.annotations?.[attachAnnotation] !== "true";
