@@ -1,5 +1,5 @@
 // The exports that also run in a browser. index.ts adds those that need Node.js.
-export { Kubelet, type KubeletPorts, type ObservedRuntime } from "./assembly.js";
+export { Kubelet } from "./assembly.js";
 export { milliUnits, wholeUnits } from "./cgroups/core/amount.js";
 export { type ClusterView, type ClusterViewPorts, type Watched, watchCluster, watched } from "./cluster-view.js";
 export { decideConfig, type KubeletConfig } from "./config/config.js";
@@ -9,6 +9,7 @@ export { criNotFound } from "./cri/core/errors.js";
 export type { cri } from "./cri/core/messages.js";
 export { type ContainerRecord, emptyRuntimeState, type PodRuntimeState, type SandboxRecord } from "./cri/core/runtime-state.js";
 export type { PodUse, Used } from "./eviction/core/eviction.js";
+export type { KubeletPorts, ObservedRuntime } from "./kubelet-ports.js";
 export type { NodeFacts } from "./node/core/node-status.js";
 export type { NodeMeter } from "./node/node-meter.js";
 export { ObjectSource } from "./objects/object-source.js";

@@ -5,7 +5,7 @@ import { type Clock, emulatedVersion, type Logger, type Random, TaskGroup } from
 import type { ApiClient } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { Registry } from "prom-client";
-import { Kubelet, type KubeletPorts } from "../assembly.js";
+import { Kubelet } from "../assembly.js";
 import { CgroupTree } from "../cgroups/drivers/cgroup-tree.js";
 import { chooseCgroupDriver } from "../cgroups/drivers/choose-driver.js";
 import { type ClusterView, watchCluster } from "../cluster-view.js";
@@ -17,6 +17,7 @@ import { openCredentialPrograms } from "../images/drivers/credential-plugins.js"
 import { askForPreloadedImages } from "../images/drivers/preloaded-images.js";
 import { PullRecordStore } from "../images/drivers/pull-record-store.js";
 import { openRestoredImages } from "../images/drivers/restored-images.js";
+import type { KubeletPorts } from "../kubelet-ports.js";
 import { rotateLogsLoop } from "../logs/drivers/log-rotation.js";
 import { MemoryManager } from "../memory-manager/memory-manager.js";
 import { KubeletMetrics } from "../metrics/drivers/kubelet-metrics.js";

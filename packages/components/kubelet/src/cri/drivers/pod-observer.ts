@@ -12,7 +12,7 @@ import { setImmediate as turn } from "node:timers/promises";
 import { type Clock, getOrInsert, type Logger, Notifier, pause, type TaskGroup, unlessAborted } from "@lenj/base";
 import type * as wire from "@lenj/proto/cri";
 import { PodSandboxState } from "@lenj/proto/cri";
-import type { ObservedRuntime } from "../../assembly.js";
+import type { ObservedRuntime } from "../../kubelet-ports.js";
 import { labels } from "../../pods/core/identity.js";
 import { criErrorCode, criUnimplemented, ignoreGone } from "../core/errors.js";
 import { type ContainerRecord, emptyRuntimeState, type PodRuntimeState, type SandboxRecord } from "../core/runtime-state.js";

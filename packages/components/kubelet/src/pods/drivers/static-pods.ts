@@ -9,7 +9,7 @@ import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { attempt, type Clock, delay, type Logger, pause, type TaskGroup } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
-import type { StaticPodSource } from "../../assembly.js";
+import type { StaticPodSource } from "../../kubelet-ports.js";
 import { podKey, podUID } from "../core/identity.js";
 
 export interface StaticPodsOptions {
