@@ -253,6 +253,14 @@ exec busybox sleep 12321`;
     expect(refused.status?.containerStatuses?.[0]).toMatchObject({ ready: true, resources: { limits: { memory: "64Mi" } } });
   });
 
+  it("reports the memory limit that the kernel made of the pod's", async () => {
+    const resources = { limits: { memory: "100000001" } };
+    await create("paged", { containers: [shell("app", "exec busybox sleep 1000", { resources })] });
+    const { status } = await until("paged", (pod) => pod.status?.phase === "Running");
+    expect(status?.containerStatuses?.[0]?.resources?.limits).toEqual(resources.limits);
+    expect(status?.resources?.limits?.["memory"]).toMatch(/^97\d{3}Ki$/);
+  });
+
   it("shows a debugging container the processes of its target", async () => {
     await create("debugged", { containers: [shell("app", "exec busybox sleep 12345")] });
     const running = await until("debugged", (pod) => pod.status?.containerStatuses?.[0]?.state?.running !== undefined);

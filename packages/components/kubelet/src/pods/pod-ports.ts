@@ -1,9 +1,9 @@
-// What pod workers need of the node: one record of ports, put together by assembly.ts. Interfaces only, so that the same workers run on a
+// What pod workers need of the node: one record of ports, put together by node-pod-ports.ts. Interfaces only, so that the same workers run on a
 // host, in a simulation and in a test.
 import type { Clock, Logger, Random } from "@lenj/base";
 import type { GroupVersionResource, KubeObject } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
-import type { CgroupDriver } from "../cgroups/core/cgroup.js";
+import type { CgroupDriver, CgroupSettings } from "../cgroups/core/cgroup.js";
 import type { ContainerRuntime, RuntimeObserver } from "../cri/container-runtime.js";
 import type { Draft } from "../cri/core/draft.js";
 import type { cri } from "../cri/core/messages.js";
@@ -176,6 +176,8 @@ export interface PodCgroups {
   pathOf(pod: corev1.Pod): string;
   /** Creates the pod's cgroup, sized to fit both the pod and `before`, the resources that its containers still have. */
   ensurePod(pod: corev1.Pod, pidsMax: number | undefined, before?: corev1.Pod): Promise<void>;
+  /** The CPU and memory settings that the kernel has for the pod's cgroup; undefined if there is none. */
+  readSettings(pod: corev1.Pod): CgroupSettings | undefined;
   /** Current memory usage of the pod or of one of its containers, in bytes; 0 if it is not measured. */
   memoryInUse(pod: corev1.Pod, containerID?: string): number;
   /** Removes a pod's groups, which must hold no process any more. */

@@ -22,7 +22,8 @@ import { PodRejectedError } from "./core/errors.js";
 import { podKey, podUID } from "./core/identity.js";
 import { parseTime } from "./core/parse-time.js";
 import { isTerminalPhase, podPhase } from "./core/phase.js";
-import { appliedBefore, isResized, isResizing, type ResizeProblem, type ResizeState, withApplied } from "./core/resize.js";
+import { isResized, isResizing, type ResizeProblem, type ResizeState, resourcesOf, withApplied } from "./core/resize.js";
+import { appliedBefore } from "./core/resource-status.js";
 import { type PodStatusInput, type PodVerdict, podStatus } from "./core/status.js";
 import { activeDeadlineMs, graceSeconds } from "./core/termination.js";
 import type { PodPorts } from "./pod-ports.js";
@@ -55,6 +56,8 @@ export class PodWorker {
   readonly #applied: Map<string, corev1.ResourceRequirements>;
   readonly #close = new AbortController();
   #pod: corev1.Pod;
+  /** The pod of the last sync: the node has admitted its resources. */
+  #allocated: corev1.Pod;
   #stage: Stage = { name: "running" };
   #waiting: ReadonlyMap<string, WaitingReason> = new Map();
   #interrupt = new AbortController();
@@ -79,7 +82,8 @@ export class PodWorker {
     /** Why this node cannot give the running pod the resources it asks for now; undefined: it can. */
     readonly resizeProblem: (pod: corev1.Pod, before: corev1.Pod) => ResizeProblem | undefined,
   ) {
-    this.#applied = appliedBefore(pod.status, pod.spec?.resources !== undefined);
+    this.#applied = appliedBefore(pod);
+    this.#allocated = withApplied(pod, this.#applied);
     this.#pod = pod;
     this.uid = podUID(pod);
     this.#syncer = new PodSyncer(ports);
@@ -230,6 +234,7 @@ export class PodWorker {
     probes.addPod(this.uid, this.#pod);
     probes.poke(this.uid);
     const target = this.#target();
+    this.#allocated = target;
     const status = this.#report(runtime);
     if (this.#isOver(status)) {
       this.stop({ graceSeconds: graceSeconds(this.#pod, undefined) });
@@ -380,6 +385,8 @@ export class PodWorker {
       stage: this.#stage.name,
       statusAtStop: this.#statusAtStop,
       applied: this.#applied,
+      allocated: withApplied(this.#pod, resourcesOf(this.#allocated)),
+      cgroup: this.ports.cgroups?.readSettings(this.#pod),
       hasRecursiveReadOnly: runtimeFeatures(runtimeHandler(this.#pod.spec?.runtimeClassName)).recursiveReadOnlyMounts === true,
       resize: this.#stage.name === "running" ? this.#resizeState(runtime) : undefined,
       verdict: this.#stage.name === "running" ? undefined : this.#stage.verdict,

@@ -14,7 +14,8 @@ import { choosePreempted, preempted } from "../node/core/preemption.js";
 import { planGarbage } from "./core/garbage.js";
 import { isStaticPod, podKey, podUID } from "./core/identity.js";
 import { isTerminalPhase } from "./core/phase.js";
-import { appliedBefore, withApplied } from "./core/resize.js";
+import { withApplied } from "./core/resize.js";
+import { appliedBefore } from "./core/resource-status.js";
 import { isOtherGeneration } from "./core/static-pod.js";
 import { type PodVerdict, rejectedStatus } from "./core/status.js";
 import { graceSeconds } from "./core/termination.js";
@@ -217,7 +218,7 @@ export class PodWorkers {
     const input = { ...this.admission(), pod, others: this.active() };
     // W1. A static pod may come before the Node is known.
     if ((this.ports.observer.get(podUID(pod))?.containers.length ?? 0) > 0) {
-      const running = { ...input, pod: withApplied(pod, appliedBefore(pod.status, pod.spec?.resources !== undefined)) };
+      const running = { ...input, pod: withApplied(pod, appliedBefore(pod)) };
       return isStaticPod(pod) ? undefined : (resourceShortage(running) ?? placementProblem(running));
     }
     const victims = choosePreempted(input);

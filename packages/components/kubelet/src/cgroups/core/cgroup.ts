@@ -34,6 +34,9 @@ export function weightOf(shares: number): number {
   return 1 + Math.floor(((shares - 2) * 9999) / 262_142);
 }
 
+/** The least shares that have this weight. */
+export const sharesOfWeight = (weight: number): number => 2 + Math.floor(((weight - 1) * 262_142) / 9999);
+
 export function quotaOf(milliCPU: number): number | undefined {
   if (milliCPU === 0) return undefined;
   return Math.max(Math.floor((milliCPU * quotaPeriodUs) / 1000), minQuotaUs);

@@ -16,7 +16,7 @@ import { handControllersDown } from "@lenj/component-base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { podUID } from "../../pods/core/identity.js";
 import type { PodCgroups } from "../../pods/pod-ports.js";
-import { type CgroupDriver, type CgroupSettings, fitBoth, podSettings, sharesOf, weightOf } from "../core/cgroup.js";
+import { type CgroupDriver, type CgroupSettings, fitBoth, podSettings, sharesOf, sharesOfWeight, weightOf } from "../core/cgroup.js";
 import { podCgroup, podRequests, qosClass } from "../core/pod-resources.js";
 import { podOfDirectory, slicePath, sliceProperties } from "../core/slices.js";
 import { changeSlice, ensureSlice, stopSlice } from "./systemd.js";
@@ -93,6 +93,25 @@ export class CgroupTree implements PodCgroups {
     await this.#make(path);
     // What the kernel refuses, such as less memory than is in use, is tried again.
     this.#made.set(podUID(pod), (await this.#apply(path, settings)) ? made : { path, settings: "" });
+  }
+
+  readSettings(pod: corev1.Pod): CgroupSettings | undefined {
+    const isUnified = this.version === 2;
+    const read = (controller: string, file: string): number[] =>
+      readFileSync(join(mountPoint, isUnified ? "" : controller, this.pathOf(pod), file), "utf8")
+        .split(" ")
+        .map(Number);
+    const files = isUnified ? ["cpu.weight", "cpu.max"] : ["cpu.shares", "cpu.cfs_quota_us", "cpu.cfs_period_us"];
+    return attempt(() => {
+      // No limit reads as "max", -1, or nearly 2^63 bytes.
+      const [share = 0, cpuQuotaUs = 0, cpuPeriodUs = 0] = files.flatMap((file) => read("cpu", file));
+      const [memoryLimitBytes = 0] = read("memory", isUnified ? "memory.max" : "memory.limit_in_bytes");
+      return {
+        cpuShares: isUnified ? sharesOfWeight(share) : share,
+        ...(cpuQuotaUs > 0 && { cpuQuotaUs, cpuPeriodUs }),
+        ...(Number.isSafeInteger(memoryLimitBytes) && { memoryLimitBytes }),
+      };
+    });
   }
 
   memoryInUse(pod: corev1.Pod, containerID?: string): number {

@@ -9,6 +9,7 @@ import { mountStatuses } from "../../volumes/core/recursive-read-only.js";
 import { type ContainerRole, podContainers, shouldStart } from "./containers.js";
 import type { ContainerFindings } from "./plan-draft.js";
 import type { AppliedResources } from "./resize.js";
+import { runningResources } from "./resource-status.js";
 
 /** Why a container that is not running is not: what the last attempt to start it ended with. */
 export interface WaitingReason {
@@ -25,6 +26,7 @@ export const restartingAllContainers = {
 };
 
 export interface ContainerStatusInput {
+  /** With the resources that the node has admitted. */
   readonly pod: corev1.Pod;
   readonly runtime: PodRuntimeState;
   /** "containerd", "lenj": scheme of container IDs. */
@@ -50,10 +52,10 @@ export function containerStatus(role: ContainerRole, container: corev1.Container
   else if (role !== "ephemeral") status.started = hasStarted(container, latest, input);
   status.ready = isReady(role, container, latest, status, input);
   if ((container.volumeMounts ?? []).length > 0) status.volumeMounts = mountStatuses(container, input.hasRecursiveReadOnly);
-  const resources = input.applied.get(container.name) ?? container.resources ?? {};
+  const resources = container.resources ?? {};
   // Only of a container that was created. An empty one counts too: by that upstream's api-server knows a node that can resize.
   if (status.containerID !== undefined) {
-    status.resources = resources;
+    status.resources = latest?.state === "running" ? runningResources(container, input.pod, input.applied) : resources;
     if (resources.requests !== undefined) status.allocatedResources = resources.requests;
   }
   return status;

@@ -1,6 +1,6 @@
 import type { corev1 } from "@lenj/proto/k8s";
 import { container, exited, pod, record, runtimeState, sandbox } from "../../testing/pod-fixtures.js";
-import { appliedBefore, isResized, isResizing, planResize, restartsToResize, withApplied } from "./resize.js";
+import { isResized, isResizing, planResize, restartsToResize, withApplied } from "./resize.js";
 
 const guaranteed = (cpu: string, memory: string): corev1.ResourceRequirements => ({ limits: { cpu, memory }, requests: { cpu, memory } });
 const wanted = pod({
@@ -30,12 +30,6 @@ describe("resizing a pod in place", () => {
       restartsToResize(container("a", { resources, resizePolicy: policy }), applied);
     expect(resized(guaranteed("30m", "40Mi"))).toBe(false);
     expect(resized(guaranteed("20m", "60Mi"))).toBe(true);
-  });
-
-  it("knows after a restart of the kubelet what the containers run with", () => {
-    const status = { containerStatuses: [{ name: "a", containerID: "lenj://a-0", resources: guaranteed("20m", "40Mi") }] };
-    expect(isResized(wanted, appliedBefore(status as corev1.PodStatus))).toBe(true);
-    expect(isResized(wanted, appliedBefore({}))).toBe(false);
   });
 
   it("is under way until every running container has what it asks for", () => {

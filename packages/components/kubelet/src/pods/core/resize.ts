@@ -29,7 +29,7 @@ export interface ResizeStep {
 /** Of the pod's own resources, as its cgroup has them. */
 export const wholePod = "/";
 /** Of the pod's own resources, as they were when this container got its limits (Z4). */
-const podAround = (name: string): string => `/${name}`;
+export const podAround = (name: string): string => `/${name}`;
 
 /** The container runs with what the pod says now. */
 export function noteApplied(applied: Map<string, corev1.ResourceRequirements>, pod: corev1.Pod, container: corev1.Container): void {
@@ -38,15 +38,9 @@ export function noteApplied(applied: Map<string, corev1.ResourceRequirements>, p
 
 const resizedNames = ["cpu", "memory"] as const;
 
-/** The resources in the pod's last reported status, from which a restarted kubelet resumes. */
-export function appliedBefore(status: corev1.PodStatus | undefined, hasOwnResources = false): Map<string, corev1.ResourceRequirements> {
-  const statuses = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])];
-  const started = statuses.filter((entry) => (entry.containerID ?? "") !== "");
-  const applied = new Map(started.map((entry) => [entry.name, entry.resources ?? {}]));
-  if (status?.resources !== undefined && hasOwnResources)
-    for (const key of [wholePod, ...started.map(({ name }) => podAround(name))]) applied.set(key, status.resources);
-  return applied;
-}
+/** What the pod's spec says, for withApplied(). */
+export const resourcesOf = (pod: corev1.Pod): AppliedResources =>
+  new Map(resizableContainers(pod).map(({ name, resources = {} }) => [name, resources])).set(wholePod, pod.spec?.resources ?? {});
 
 export function isResized(pod: corev1.Pod, applied: AppliedResources): boolean {
   return podDiffers(pod, applied) || resizableContainers(pod).some((container) => resourcesDiffer(container, applied, pod));

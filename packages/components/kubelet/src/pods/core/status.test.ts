@@ -286,7 +286,7 @@ describe("as upstream reports it", () => {
     const sized = container("app", { resources: { requests: { memory: "128M" }, limits: { memory: "1G" } } });
     const wanted = pod({ containers: [sized, container("open")], overhead: { memory: "1M" } });
     expect(statusOf(wanted, up()).resources).toEqual({ requests: { memory: "129M" }, limits: { memory: "1001M" } });
-    expect(statusOf(wanted, up(record("app"), record("open"))).resources).toEqual({ requests: { memory: "129M" } });
+    expect(statusOf(wanted, up(record("app"), record("open"))).resources).toEqual(statusOf(wanted, up()).resources);
     expect(statusOf(wanted, up()).containerStatuses?.[0]).not.toHaveProperty("resources");
   });
 

@@ -6,6 +6,7 @@
 
 import { formatTime } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
+import type { CgroupSettings } from "../../cgroups/core/cgroup.js";
 import { qosClass } from "../../cgroups/core/pod-resources.js";
 import type { PodRuntimeState } from "../../cri/core/runtime-state.js";
 import { podConditions } from "./conditions.js";
@@ -13,8 +14,8 @@ import { asTerminated, type ContainerStatusInput, containerStatus, type WaitingR
 import { isRestartableInit } from "./containers.js";
 import { inOrderOfNode } from "./network/address-order.js";
 import { isTerminalPhase, type PodPhase, podPhase } from "./phase.js";
-import { podResources } from "./pod-totals.js";
-import { type AppliedResources, type ResizeState, withApplied } from "./resize.js";
+import type { AppliedResources, ResizeState } from "./resize.js";
+import { podResources } from "./resource-status.js";
 
 /** The kubelet's own verdict on the whole pod: evicted, over its deadline, not admitted. */
 export interface PodVerdict {
@@ -42,17 +43,21 @@ export interface PodStatusInput {
   readonly statusAtStop?: corev1.PodStatus | undefined;
   /** What the containers run with; absent: as the pod says. */
   readonly applied?: AppliedResources;
+  /** The pod with the resources that the node has admitted; absent: all that it asks for. */
+  readonly allocated?: corev1.Pod;
+  /** What the kernel has for the pod's cgroup. */
+  readonly cgroup?: CgroupSettings | undefined;
   readonly resize?: ResizeState | undefined;
   /** The pod's runtime can make what is mounted below a volume read-only with it. */
   readonly hasRecursiveReadOnly?: boolean;
 }
 
 export function podStatus(input: PodStatusInput): corev1.PodStatus {
-  const { pod, previous } = input;
-  const inits = pod.spec?.initContainers ?? [];
+  const { pod, previous, allocated = pod, cgroup } = input;
+  const inits = allocated.spec?.initContainers ?? [];
   const defaultWaiting = { reason: inits.length > 0 ? "PodInitializing" : "ContainerCreating", message: "" };
   const base = {
-    pod,
+    pod: allocated,
     runtime: input.runtime,
     runtimeName: input.runtimeName,
     findings: input.findings,
@@ -67,7 +72,7 @@ export function podStatus(input: PodStatusInput): corev1.PodStatus {
       previous: previous.initContainerStatuses ?? [],
     }),
   );
-  const statuses = (pod.spec?.containers ?? []).map((container) =>
+  const statuses = (allocated.spec?.containers ?? []).map((container) =>
     containerStatus("app", container, { ...base, previous: previous.containerStatuses ?? [] }),
   );
   const ephemeral = (pod.spec?.ephemeralContainers ?? []).map((container) =>
@@ -120,7 +125,7 @@ export function podStatus(input: PodStatusInput): corev1.PodStatus {
     containerStatuses: byName(statuses.map(final)),
     ...(ephemeral.length > 0 ? { ephemeralContainerStatuses: byName(ephemeral) } : {}),
     qosClass: previous.qosClass ?? qosClass(pod),
-    ...podResources(withApplied(pod, base.applied), phase),
+    ...podResources({ allocated, applied: base.applied, phase, previous, cgroup }),
   };
 }
 
