@@ -178,7 +178,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
       const addresses = ledger
         .list<discoveryv1.EndpointSlice>("EndpointSlice")
         .filter(({ metadata }) => metadata?.labels?.["kubernetes.io/service-name"] === id)
-        .flatMap(({ endpoints = [] }) => endpoints.flatMap((endpoint) => endpoint.addresses ?? []));
+        .flatMap(({ endpoints }) => (endpoints ?? []).flatMap((endpoint) => endpoint.addresses ?? []));
       return unless(String(addresses) === "192.0.2.1", `leads to [${String(addresses)}]`);
     },
   },
