@@ -35,23 +35,23 @@ export async function runAgainstUpstream(options: RunOptions): Promise<boolean> 
   for (const [mode, scenarios] of groupBy(generateScenarios(options.seed, options.count, options.only), modeOf)) {
     await withTwins(options, modes[mode], async (playBoth) => {
       let differences = 0;
+      const recordable = new Map<Scenario, Observation>();
       const { agreed, accepted, unrepeated, failures } = await runTwins(scenarios, {
         playBoth,
         lanes: modes[mode].lanes,
         shrinkAttemptsMax,
+        onAgreed: (scenario, observation) => options.record === "" || recordable.set(scenario, observation),
         onProgress: (text) => print(`# ${mode}: ${text}\n\n`),
         onFinding: (finding) => (differences++, print(formatFinding(finding))),
       });
       for (const kind of unrepeated) print(`not repeated: ${kind}\n`);
       for (const failure of failures) print(`failed: ${failure}\n`);
-      print(
-        `# ${mode}, seed ${options.seed}: ${scenarios.length} scenarios, ${agreed.size} identical, ${accepted} with listed differences, `,
-      );
+      print(`# ${mode}, seed ${options.seed}: ${scenarios.length} scenarios, ${agreed} identical, ${accepted} with listed differences, `);
       print(`${failures.length} failed to run; ${differences} kinds of difference, and ${unrepeated.length} that did not repeat\n\n`);
       hasAgreed &&= differences + failures.length === 0;
       if (options.record === "") return;
       mkdirSync(options.record, { recursive: true });
-      writeFileSync(join(options.record, `${mode}.txt`), formatRecording(await selectRecording(agreed, modes[mode], playBoth)));
+      writeFileSync(join(options.record, `${mode}.txt`), formatRecording(await selectRecording(recordable, modes[mode], playBoth)));
     });
   }
   return hasAgreed;

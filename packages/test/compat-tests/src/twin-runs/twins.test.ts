@@ -13,7 +13,8 @@ const step = (code: number, body: object = {}): Observation[number] => ({ respon
 
 async function run(playBoth: (scenario: Scenario) => Observations): Promise<TwinResult & { findings: Finding[] }> {
   const findings: Finding[] = [];
-  const options = { lanes: 2, shrinkAttemptsMax: 50, onFinding: (finding: Finding) => findings.push(finding), onProgress: () => {} };
+  const onFinding = (finding: Finding) => findings.push(finding);
+  const options = { lanes: 2, shrinkAttemptsMax: 50, onFinding, onAgreed: () => {}, onProgress: () => {} };
   return { ...(await runTwins([scenario], { ...options, playBoth: async (one) => playBoth(one) })), findings };
 }
 
@@ -55,11 +56,20 @@ it("does not report what upstream does not repeat", async () => {
   expect([findings.length, unrepeated.length]).toEqual([0, 1]);
 });
 
+it.each([
+  [[1, 4], 1, []],
+  [[1], 0, [expect.stringContaining("Lenj then agreed")]],
+])("judges a difference that Lenj shows only in the plays %j", async (wrong, count, expected) => {
+  let plays = 0;
+  const { findings, unrepeated } = await run(() => ({ upstream: [step(200)], lenj: [step(wrong.includes(++plays) ? 409 : 200)] }));
+  expect([findings.length, unrepeated]).toEqual([count, expected]);
+});
+
 it("reports a scenario that cannot be played", async () => {
   const { failures, agreed } = await run(() => {
     throw new Error("refused");
   });
-  expect([failures, agreed.size]).toEqual([["verbs/1: refused"], 0]);
+  expect([failures, agreed]).toEqual([["verbs/1: refused"], 0]);
 });
 
 it("compares nothing after a request that had different outcomes", () => {

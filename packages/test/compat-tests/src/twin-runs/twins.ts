@@ -25,21 +25,25 @@ export interface TwinOptions {
   /** How many scenarios run side by side. */
   readonly lanes: number;
   readonly shrinkAttemptsMax: number;
+  /** Gets each scenario without any difference. */
+  onAgreed(scenario: Scenario, observation: Observation): void;
   onFinding(finding: Finding): void;
   onProgress(text: string): void;
 }
 
 export interface TwinResult {
-  /** The scenarios without any difference, with upstream's observation. */
-  readonly agreed: Map<Scenario, Observation>;
+  /** How many scenarios had no difference. */
+  agreed: number;
   /** How many scenarios had only accepted differences. */
   accepted: number;
-  /** Kinds of difference that a second play did not show again. */
+  /** Kinds of difference that further plays did not show again, each with the cluster that varied. */
   readonly unrepeated: string[];
   readonly failures: string[];
 }
 
 const playsPerProgress = 500;
+/** Upstream orders some messages by chance, and a race in Lenj shows only now and then. */
+const replayCount = 4;
 
 export async function inLanes<T>(items: Iterable<T>, lanes: number, work: (item: T) => Promise<void>): Promise<void> {
   const queue = [...items].values();
@@ -50,7 +54,7 @@ export async function inLanes<T>(items: Iterable<T>, lanes: number, work: (item:
 }
 
 export async function runTwins(scenarios: readonly Scenario[], options: TwinOptions): Promise<TwinResult> {
-  const result: TwinResult = { agreed: new Map(), accepted: 0, unrepeated: [], failures: [] };
+  const result: TwinResult = { agreed: 0, accepted: 0, unrepeated: [], failures: [] };
   const playBoth = (scenario: Scenario): Promise<Observations | undefined> =>
     options.playBoth(scenario).catch((error: unknown) => void result.failures.push(`${scenario.name}: ${messageOf(error)}`));
   const examples = new Map<string, Omit<Finding, "count">[]>();
@@ -60,8 +64,10 @@ export async function runTwins(scenarios: readonly Scenario[], options: TwinOpti
     if (++played % playsPerProgress === 0) options.onProgress(`${played} of ${scenarios.length} scenarios played`);
     if (both === undefined) return;
     const differences = compare(scenario, both.upstream, both.lenj);
-    if (differences.length === 0) result.agreed.set(scenario, both.upstream);
-    else if (differences.every(isAccepted)) result.accepted++;
+    if (differences.length === 0) {
+      result.agreed++;
+      options.onAgreed(scenario, both.upstream);
+    } else if (differences.every(isAccepted)) result.accepted++;
     const firstOfEachKind = new Map(differences.toReversed().map((difference) => [difference.kind, difference]));
     for (const [kind, difference] of firstOfEachKind) {
       if (!isAccepted(difference)) getOrInsert(examples, kind, () => []).push({ scenario: upTo(scenario, difference), difference });
@@ -71,13 +77,15 @@ export async function runTwins(scenarios: readonly Scenario[], options: TwinOpti
 
   // Kinds often share an example, and with it the plays.
   const replays = new Map<string, Promise<Observations | undefined>>();
-  const replay = (scenario: Scenario): Promise<Observations | undefined> =>
-    getOrInsert(replays, JSON.stringify([scenario.setup, scenario.operations]), () => playBoth(scenario));
+  const replay: Replay = (scenario, number = 0) =>
+    getOrInsert(replays, JSON.stringify([number, scenario.setup, scenario.operations]), () => playBoth(scenario));
   await inLanes(examples, options.lanes, async ([kind, all]) => {
+    const outcomes = new Set<Outcome>();
     // An example may owe its difference to timing. If the shortest does not repeat it, the others are played side by side.
     for (const [index, example] of all.sort((a, b) => a.difference.step - b.difference.step).entries()) {
       if (index === 1) await inLanes(all, options.lanes, async ({ scenario }) => void (await replay(scenario)));
-      if (!isRepeated(example.difference, await replay(example.scenario))) continue;
+      outcomes.add(await confirm(example, replay));
+      if (!outcomes.has("repeated")) continue;
       let { difference } = example;
       const attempt = async (candidate: Scenario): Promise<Scenario | undefined> => {
         const both = await replay(candidate);
@@ -89,17 +97,22 @@ export async function runTwins(scenarios: readonly Scenario[], options: TwinOpti
       const scenario = await shrink(example.scenario, attempt, options.shrinkAttemptsMax);
       return options.onFinding({ scenario, difference, count: all.length });
     }
-    result.unrepeated.push(`${kind} (${all.length} times; from ${all[0]?.scenario.name})`);
+    result.unrepeated.push(`${kind} (${all.length} times; from ${all[0]?.scenario.name}; ${[...outcomes].join(", ")})`);
   });
   return result;
 }
 
 const upTo = (scenario: Scenario, { step }: Difference): Scenario => ({ ...scenario, operations: scenario.operations.slice(0, step + 1) });
 
-/** What upstream does not repeat is no difference. */
-function isRepeated(difference: Difference, again: Observations | undefined): boolean {
-  if (again === undefined) return false;
-  return (
-    equalJSON(valueAt(again.upstream, difference), difference.upstream) && !equalJSON(valueAt(again.lenj, difference), difference.upstream)
-  );
+type Replay = (scenario: Scenario, number?: number) => Promise<Observations | undefined>;
+type Outcome = "repeated" | "upstream varies" | "Lenj then agreed";
+
+/** A difference counts if upstream gives the same value in every further play, and Lenj another one in any. */
+async function confirm({ scenario, difference }: Omit<Finding, "count">, replay: Replay): Promise<Outcome> {
+  const isUnchanged = (side: Observation | undefined): boolean =>
+    side !== undefined && equalJSON(valueAt(side, difference), difference.upstream);
+  if (!isUnchanged((await replay(scenario))?.upstream)) return "upstream varies";
+  const plays = await Promise.all(Array.from({ length: replayCount }, (_, number) => replay(scenario, number)));
+  if (!plays.every((both) => isUnchanged(both?.upstream))) return "upstream varies";
+  return plays.every((both) => isUnchanged(both?.lenj)) ? "Lenj then agreed" : "repeated";
 }
