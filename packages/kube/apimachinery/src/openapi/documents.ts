@@ -83,7 +83,7 @@ export class OpenAPIDocuments {
 
   /** Takes a new list of resources, after a custom resource definition came or went. */
   replace(resources: readonly OpenAPIResource[]): void {
-    const byKey = new Map<string, OpenAPIResource[]>();
+    const byKey = new Map<string, OpenAPIResource[]>([["version", []]]);
     for (const resource of resources) {
       const key = groupKey(resource.gvk);
       getOrInsert(byKey, key, () => []).push(resource);
@@ -125,21 +125,22 @@ export class OpenAPIDocuments {
     const { registry, descriptions } = this.#options;
     const fragments: Fragment[] = [];
     for (const [key, { resources }] of groups) {
-      fragments.push(yield* fragmentOf(form, groupPath(key, resources), {}));
+      fragments.push(yield* fragmentOf(form, groupPath(key, resources), key === "version" ? versionSchemas : {}));
       for (const resource of resources) {
         const fragment = kept.get(resource) ?? (yield* this.#describe(form, resource));
         kept.set(resource, fragment);
         fragments.push(fragment);
       }
     }
-    const custom = new Map(fragments.flatMap(({ schemas }) => schemas));
+    // A built-in type keeps its name, whatever a CRD is called.
+    const custom = new Map(fragments.flatMap(({ schemas }) => schemas.filter(([name]) => registry.type(name) === undefined)));
     const roots = new Set(fragments.flatMap(({ references }) => references.filter((name) => !custom.has(name))));
     const versions = [...groups.values()].flatMap(({ resources }) => resources[0]?.gvk ?? []);
     const shared = yield* collectSchemas({ registry, descriptions, refPrefix, extraKinds: (type) => kindsOfType(type, versions) }, roots);
     const schemas: Uint8Array[] = [];
     for (const [name, schema] of Object.entries(shared)) {
       yield;
-      if (!custom.has(name)) schemas.push(form.schema(name, schema));
+      schemas.push(form.schema(name, schema));
     }
     yield;
     const paths = [...new Map(fragments.flatMap((fragment) => fragment.paths))].sort(([a], [b]) => (a < b ? -1 : 1));
@@ -156,8 +157,11 @@ export class OpenAPIDocuments {
   }
 
   *#describe(form: DocumentForm, resource: OpenAPIResource): Steps<Fragment> {
-    if (resource.definition !== undefined)
-      return yield* fragmentOf(form, [...resourcePaths(resource, customName)], customDefinitions(resource));
+    if (resource.definition !== undefined) {
+      const nameOf = (gvk: GroupVersionKind): string =>
+        gvk.group === resource.gvk.group ? customName(gvk) : "io.k8s.api.autoscaling.v1.Scale";
+      return yield* fragmentOf(form, [...resourcePaths(resource, nameOf)], customDefinitions(resource));
+    }
     const named: string[] = [];
     const nameOf = (gvk: GroupVersionKind): string => {
       const name = this.#options.registry.kind(gvk)?.name ?? customName(gvk);
@@ -204,7 +208,7 @@ function factsHash(resource: OpenAPIResource): string {
 }
 
 /** Raised when the form of the documents changes, so that clients drop what they cached. */
-const formatVersion = 1;
+const formatVersion = 2;
 const refPrefix = "#/components/schemas/";
 const metaPackage = "io.k8s.apimachinery.pkg.apis.meta.v1";
 
@@ -212,20 +216,30 @@ function groupKey({ group, version }: GroupVersionKind): string {
   return `${group === "" ? "api" : "apis"}/${formatAPIVersion(group, version)}`;
 }
 
-/** The discovery document of the group and version itself. */
+const versionInfo = "io.k8s.apimachinery.pkg.version.Info";
+const versionFields = "major minor gitVersion gitCommit gitTreeState buildDate goVersion compiler platform".split(" ");
+const emulationFields = "emulationMajor emulationMinor minCompatibilityMajor minCompatibilityMinor".split(" ");
+const versionSchemas = {
+  [versionInfo]: {
+    type: "object",
+    required: versionFields,
+    properties: Object.fromEntries([...versionFields, ...emulationFields].map((name) => [name, { type: "string" }])),
+  },
+};
+
+/** The discovery document of the group and version itself; without resources, /version. */
 function groupPath(key: string, resources: readonly OpenAPIResource[]): [string, PathItem][] {
   const gvk = resources[0]?.gvk;
-  if (gvk === undefined) return [];
-  const content = { schema: { $ref: `${refPrefix}${metaPackage}.APIResourceList` } };
-  const version = gvk.version.charAt(0).toUpperCase() + gvk.version.slice(1);
+  const content = { schema: { $ref: `${refPrefix}${gvk ? `${metaPackage}.APIResourceList` : versionInfo}` } };
+  const version = gvk?.version.replace(/^./, (letter) => letter.toUpperCase());
   const get = {
-    description: "Lists the resources of this group and version.",
-    operationId: `get${groupWord(gvk.group)}${version}APIResources`,
+    description: gvk ? "Lists the resources of this group and version." : "Gets the version of the server.",
+    operationId: gvk ? `get${groupWord(gvk.group)}${version}APIResources` : "getVersion",
     responses: {
-      200: { description: "OK", content: { "application/json": content, "application/yaml": content } },
+      200: { description: "OK", content: { "application/json": content, ...(gvk && { "application/yaml": content }) } },
       401: { description: "Unauthorized" },
     },
-    tags: [tagOf(gvk)],
+    tags: [gvk ? tagOf(gvk) : key],
   };
   return [[`/${key}/`, { get }]];
 }

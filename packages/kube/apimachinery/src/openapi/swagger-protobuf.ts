@@ -6,6 +6,7 @@
 import { getOrInsert } from "@lenj/base";
 import type { Bytes } from "@lenj/base/bytes";
 import { WireWriter } from "../codec/wire-writer.js";
+import { formatYAML } from "../yaml/write.js";
 import type { SwaggerDocument } from "./swagger.js";
 
 type Value = Readonly<Record<string, unknown>>;
@@ -221,10 +222,10 @@ function writeValue(writer: WireWriter, field: FieldForm, number: number, value:
   }
 }
 
-/** Values of any type travel as YAML, of which JSON is a part. */
+/** Values of any type travel as YAML. JSON is a part of it, and quicker to write for a scalar. */
 function writeAny(writer: WireWriter, number: number, value: unknown): void {
   const before = writer.length;
-  writer.text(JSON.stringify(value));
+  writer.text(typeof value === "object" ? formatYAML(value) : `${JSON.stringify(value)}\n`);
   writer.wrap(2, before);
   writer.wrap(number, before);
 }

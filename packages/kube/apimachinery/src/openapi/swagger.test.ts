@@ -108,7 +108,7 @@ describe("OpenAPI v2", () => {
     const kinds = fieldsAt(deployment, 31).find(
       (extension) => only(extension, 1).toString() === "x-kubernetes-group-version-kind",
     ) as Buffer;
-    expect(JSON.parse(only(kinds, 2, 2).toString())).toEqual([{ group: "apps", kind: "Deployment", version: "v1" }]);
+    expect(only(kinds, 2, 2).toString()).toBe("- group: apps\n  kind: Deployment\n  version: v1\n");
     const properties = fieldsAt(only(deployment, 25), 1).map((property) => [
       only(property, 1).toString(),
       only(property, 2, 1)?.toString(),
@@ -156,6 +156,22 @@ describe("OpenAPI documents with custom resources", () => {
     expect(reads).toBeGreaterThan(0);
     expect(bytes.equals(encoding === "json" ? Buffer.from(JSON.stringify(fresh)) : encodeSwagger(fresh))).toBe(true);
     expect(bytes.includes("Removed")).toBe(false);
+  });
+
+  it("refers to the built-in Scale, and lets no CRD replace a built-in type", () => {
+    const scale = { name: "scale", gvk: { group: "autoscaling", version: "v1", kind: "Scale" }, verbs: ["get" as const] };
+    const impostor = { ...custom("Scale"), gvk: { group: "autoscaling.api.k8s.io", version: "v1", kind: "Scale" } };
+    const { definitions } = documentsOf([{ ...custom("Set"), subresources: [scale] }, impostor]).swagger();
+    expect(definitions["io.k8s.api.autoscaling.v1.Scale"]).toHaveProperty("properties.status");
+    expect(JSON.stringify(documentsOf([{ ...custom("Set"), subresources: [scale] }]).swagger())).not.toContain('/autoscaling.v1.Scale"');
+  });
+
+  it("describes /version", () => {
+    expect(JSON.parse(Buffer.from(documentsOf([]).document("version")?.bytes ?? []).toString())).toHaveProperty([
+      "paths",
+      "/version/",
+      "get",
+    ]);
   });
 
   it("takes at least one step per resource, and is not disturbed by a change between steps", () => {
