@@ -1,5 +1,6 @@
 import { builtinResources } from "@lenj/api";
 import type { PostStartHook } from "../auth/ports.js";
+import { createRolesHook } from "../auth/rbac/bootstrap.js";
 import { startTestAssembly, type TestAssembly } from "../testing/test-assembly.js";
 import { flowControlHook } from "./flow-control-objects.js";
 import { identityLeaseHook } from "./identity-lease.js";
@@ -46,4 +47,29 @@ it.each([
   await test.writer.update(schemas, undefined, { metadata, spec: { ...read().spec, matchingPrecedence: 5 } });
   await run(flowControlHook);
   expect(read().spec).toMatchObject({ matchingPrecedence });
+});
+
+it("keeps the specs of the mandatory objects fixed, except the shares of the exempt level", async () => {
+  await run(flowControlHook);
+  const change = (resource: string, name: string, spec: object): Promise<unknown> => {
+    const kind = { group: "flowcontrol.apiserver.k8s.io", resource };
+    const found = test.reader.get<{ metadata?: object; spec?: object }>(kind, undefined, name);
+    return test.writer.update(kind, undefined, { ...found, spec: { ...found?.spec, ...spec } });
+  };
+  const refusal = "spec of 'catch-all' must equal the fixed value";
+  await expect(change("flowschemas", "catch-all", { matchingPrecedence: 5 })).rejects.toThrow(refusal);
+  await expect(change("prioritylevelconfigurations", "catch-all", { limited: { limitResponse: { type: "Reject" } } })).rejects.toThrow(
+    refusal,
+  );
+  await change("prioritylevelconfigurations", "exempt", { exempt: { nominalConcurrencyShares: 3 } });
+});
+
+it("gives a missing system:public-info-viewer binding the subjects of system:discovery", async () => {
+  const bindings = { group: "rbac.authorization.k8s.io", resource: "clusterrolebindings" };
+  const subjects = [{ apiGroup: bindings.group, kind: "Group", name: "system:authenticated" }];
+  const metadata = { name: "system:discovery", annotations: { "rbac.authorization.kubernetes.io/autoupdate": "false" } };
+  await test.writer.create(bindings, undefined, { metadata, subjects, roleRef: { kind: "ClusterRole", name: metadata.name } } as object);
+  await run(createRolesHook(({ name }) => name === "system:public-info-viewer"));
+  const name = "system:public-info-viewer";
+  expect(test.reader.get(bindings, undefined, name)).toMatchObject({ subjects, roleRef: { name } });
 });

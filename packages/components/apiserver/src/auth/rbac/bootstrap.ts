@@ -27,6 +27,7 @@ interface Tools {
 export const createRolesHook = (isWanted: (object: { readonly name: string }) => boolean): PostStartHook => ({
   name: "rbac/bootstrap-roles",
   run: async (tools) => {
+    await inheritPublicBinding(tools);
     await inBatches(clusterRoles.filter(isWanted), (role) => ensureRole(tools, "clusterroles", "ClusterRole", role));
     await inBatches(clusterRoleBindings.filter(isWanted), (binding) =>
       ensureBinding(tools, "clusterrolebindings", "ClusterRoleBinding", binding),
@@ -37,6 +38,17 @@ export const createRolesHook = (isWanted: (object: { readonly name: string }) =>
 });
 
 export const rolesHook: PostStartHook = createRolesHook(() => true);
+
+/** Whoever closed discovery to anonymous clients must not have the public paths opened by a start. */
+async function inheritPublicBinding(tools: Tools): Promise<void> {
+  const resource = { group: rbacGroup, resource: "clusterrolebindings" };
+  const found = tools.reader.get<rbacv1.ClusterRoleBinding>(resource, undefined, "system:discovery");
+  if (found === undefined) return;
+  const name = "system:public-info-viewer";
+  const { labels, annotations } = found.metadata ?? {};
+  const binding = { ...found, metadata: { name, labels, annotations }, roleRef: { ...found.roleRef, name } };
+  await ensure(tools, resource, undefined, binding as KubeObject);
+}
 
 /** The store replicates and syncs concurrent writes together. */
 async function inBatches<T>(items: readonly T[], write: (item: T) => Promise<void>): Promise<void> {

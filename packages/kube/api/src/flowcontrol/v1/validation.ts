@@ -8,6 +8,7 @@ import {
   isDNS1123Subdomain,
   notSupported,
   required,
+  semanticEqual,
 } from "@lenj/apimachinery";
 import type { flowcontrolv1 } from "@lenj/proto/k8s";
 import { checkEach, checkOneOf, checkOptionalOneOf, checkRange, checkRequired, checkRule, checkUnique } from "../../validation/checks.js";
@@ -17,6 +18,36 @@ const precedenceMax = 10_000;
 const queuesMax = 10_000_000;
 const hashBitsMax = 60;
 const verbs = ["create", "delete", "deletecollection", "get", "list", "patch", "proxy", "update", "watch"];
+
+const fixedSchema = (name: string, matchingPrecedence: number, ...groups: string[]): flowcontrolv1.FlowSchemaSpec => ({
+  priorityLevelConfiguration: { name },
+  matchingPrecedence,
+  rules: [
+    {
+      subjects: groups.map((group) => ({ kind: "Group", group: { name: `system:${group}` } })),
+      resourceRules: [{ verbs: ["*"], apiGroups: ["*"], resources: ["*"], clusterScope: true, namespaces: ["*"] }],
+      nonResourceRules: [{ verbs: ["*"], nonResourceURLs: ["*"] }],
+    },
+  ],
+});
+/** The mandatory objects, whose specs cannot change. */
+const fixedSchemas: ReadonlyMap<string, object> = new Map([
+  ["exempt", fixedSchema("exempt", 1, "masters")],
+  [
+    "catch-all",
+    { ...fixedSchema("catch-all", precedenceMax, "unauthenticated", "authenticated"), distinguisherMethod: { type: "ByUser" } },
+  ],
+]);
+const fixedLevels: ReadonlyMap<string, object> = new Map([
+  ["exempt", { type: "Exempt" }],
+  ["catch-all", { type: "Limited", limited: { nominalConcurrencyShares: 5, lendablePercent: 0, limitResponse: { type: "Reject" } } }],
+]);
+
+function checkFixed(name = "", spec: object = {}, fixed: object | undefined, except = ""): FieldError[] {
+  return fixed === undefined || semanticEqual(spec, fixed)
+    ? []
+    : [invalid(root, spec, `spec of '${name}' ${except}must equal the fixed value`)];
+}
 
 export function validateFlowSchema({ metadata, spec }: flowcontrolv1.FlowSchema): FieldError[] {
   const { matchingPrecedence: precedence = 0, distinguisherMethod, priorityLevelConfiguration, rules } = spec ?? {};
@@ -41,6 +72,7 @@ export function validateFlowSchema({ metadata, spec }: flowcontrolv1.FlowSchema)
       ...checkEach(resourceRules, at.child("resourceRules"), checkResourceRule),
       ...checkEach(nonResourceRules, at.child("nonResourceRules"), checkURLRule),
     ]),
+    ...checkFixed(metadata?.name, spec, fixedSchemas.get(metadata?.name ?? "")),
   ];
 }
 
@@ -137,16 +169,18 @@ export function validatePriorityLevel({ metadata, spec }: flowcontrolv1.Priority
   const { type = "", limited, exempt } = spec ?? {};
   const [limitedPath, exemptPath] = [root.child("limited"), root.child("exempt")];
   const isExempt = type === "Exempt";
+  const { name = "" } = metadata ?? {};
   return [
-    ...(isExempt === (metadata?.name === "exempt")
-      ? []
-      : [invalid(root.child("type"), type, "must be 'Exempt' if and only if `name` is 'exempt'")]),
+    ...(isExempt === (name === "exempt") ? [] : [invalid(root.child("type"), type, "must be 'Exempt' if and only if `name` is 'exempt'")]),
     ...checkOneOf(type, root.child("type"), ["Exempt", "Limited"]),
     ...(isExempt && limited !== undefined ? [forbidden(limitedPath, "must be nil if the type is not Limited")] : []),
     ...(type === "Limited" && exempt !== undefined ? [forbidden(exemptPath, "must be nil if the type is Limited")] : []),
     ...(type === "Limited" && limited === undefined ? [required(limitedPath, "must not be empty when type is Limited")] : []),
     ...(type === "Limited" && limited !== undefined ? checkLimited(limited, limitedPath) : []),
     ...(isExempt && exempt !== undefined ? checkShares(exempt, exemptPath) : []),
+    ...(name === "exempt"
+      ? checkFixed(name, spec, { ...fixedLevels.get(name), ...(exempt && { exempt }) }, "except the 'spec.exempt' field ")
+      : checkFixed(name, spec, fixedLevels.get(name))),
   ];
 }
 
