@@ -49,6 +49,7 @@ function plugin(authorizer?: Authorizer): { admit(facts: WriteFacts): Promise<vo
     { group: "", resource: "pods" },
     pod({}, { volumes: [tokenVolume(), tokenVolume("vault"), { name: "v", persistentVolumeClaim: { claimName: "c" } }] }),
     pod({ name: "lost", uid: "lost-uid" }, { volumes: [{ name: "v", csi: { driver: "gone" } }] }),
+    pod({ name: "old", uid: "old-uid" }, { volumes: [{ name: "v", cinder: { volumeID: "1" } }] }),
     pod({ name: "far", uid: "far-uid" }, { nodeName: "n2" }),
     { metadata: { namespace: "ns", name: "late", uid: "late-uid" }, spec: { containers: [] } } as object,
   );
@@ -112,6 +113,10 @@ const refused: [text: string, facts: WriteFacts][] = [
   [
     'error validating audience "store": csidriver.storage.k8s.io "gone" not found',
     { of: "/serviceaccounts/token", name: "sa", object: tokenRequest({ ...ownPod, name: "lost", uid: "lost-uid" }, ["store"]) },
+  ],
+  [
+    'error validating audience "store": csidriver.storage.k8s.io "cinder.csi.openstack.org" not found',
+    { of: "/serviceaccounts/token", name: "sa", object: tokenRequest({ ...ownPod, name: "old", uid: "old-uid" }, ["store"]) },
   ],
   ['could not determine node from user "system:node:"', { of: "/events", object: {}, user: { ...user, username: "system:node:" } }],
   ['pod does not have "kubernetes.io/config.mirror" annotation, node "n1" can only create mirror pods', { of: "/pods", object: pod({}) }],

@@ -4,6 +4,20 @@ import type { KubeObject, ObjectReader } from "../auth/ports.js";
 
 type Pod = KubeObject & corev1.Pod;
 
+/** The CSI drivers that replace in-tree volume types. Source: staging/csi-translation-lib. */
+const migratedDrivers = {
+  awsElasticBlockStore: "ebs.csi.aws.com",
+  azureDisk: "disk.csi.azure.com",
+  azureFile: "file.csi.azure.com",
+  cinder: "cinder.csi.openstack.org",
+  gcePersistentDisk: "pd.csi.storage.gke.io",
+  portworxVolume: "pxd.portworx.com",
+  vsphereVolume: "csi.vsphere.vmware.com",
+};
+
+const driverOfSource = (source: corev1.Volume | corev1.PersistentVolumeSpec = {}): string | undefined =>
+  source.csi?.driver ?? Object.entries(migratedDrivers).find(([type]) => type in source)?.[1];
+
 /** `audience` is "" for the API server's own. `problems` names the objects that are missing to tell. */
 export function podUsesAudience(reader: ObjectReader, pod: Pod, audience: string): { isUsed: boolean; problems: string[] } {
   const problems: string[] = [];
@@ -14,9 +28,9 @@ export function podUsesAudience(reader: ObjectReader, pod: Pod, audience: string
   };
   const driverOf = (volume: corev1.Volume): string | undefined => {
     const claimName = volume.ephemeral === undefined ? volume.persistentVolumeClaim?.claimName : `${pod.metadata?.name}-${volume.name}`;
-    if (claimName === undefined) return volume.csi?.driver;
+    if (claimName === undefined) return driverOfSource(volume);
     const claim = get<corev1.PersistentVolumeClaim>("", "persistentvolumeclaim", claimName, pod.metadata?.namespace);
-    return claim && get<corev1.PersistentVolume>("", "persistentvolume", claim.spec?.volumeName)?.spec?.csi?.driver;
+    return claim && driverOfSource(get<corev1.PersistentVolume>("", "persistentvolume", claim.spec?.volumeName)?.spec);
   };
   const isUsed = (pod.spec?.volumes ?? []).some((volume) => {
     const driver = driverOf(volume);
