@@ -154,7 +154,7 @@ describeNeeding(["kubectl"], "the gates of an api-server", () => {
     server.closeAllConnections();
     await new Promise((resolve) => server.close(resolve));
     expect(await refusal("create", "configmap", "b")).toMatch(
-      /failed calling webhook "test.example.com": failed to call webhook: Post "https:.*ECONNREFUSED/,
+      /failed calling webhook "test.example.com": failed to call webhook: Post "https:.*: dial tcp .*: connect: connection refused/,
     );
     await cluster.kubectl("delete", "mutatingwebhookconfiguration", "test");
   });

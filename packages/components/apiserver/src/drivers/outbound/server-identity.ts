@@ -25,6 +25,18 @@ export function checkAlternativeNames(host: string, certificate: PeerCertificate
 }
 
 /** In the words that people search for. */
-export function describeConnectionError({ code = "", message }: NodeJS.ErrnoException): string {
-  return unknownAuthorities.has(code) ? `${prefix} certificate signed by unknown authority` : message;
+export function describeConnectionError(error: Error): string {
+  // A name with several addresses fails once for each.
+  const { code = "", message, syscall, address = "", port } = error instanceof AggregateError ? error.errors[0] : error;
+  if (unknownAuthorities.has(code)) return `${prefix} certificate signed by unknown authority`;
+  if (code === "CERT_HAS_EXPIRED" || code === "CERT_NOT_YET_VALID") return `${prefix} certificate has expired or is not yet valid`;
+  if (syscall !== "connect") return message;
+  return `dial tcp ${isIP(address) === 6 ? `[${address}]` : address}:${port}: connect: ${dialFailures[code] ?? message}`;
 }
+
+const dialFailures: Readonly<Record<string, string>> = {
+  ECONNREFUSED: "connection refused",
+  EHOSTUNREACH: "no route to host",
+  ENETUNREACH: "network is unreachable",
+  ETIMEDOUT: "connection timed out",
+};

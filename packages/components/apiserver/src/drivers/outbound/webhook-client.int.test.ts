@@ -1,5 +1,6 @@
 import { once } from "node:events";
 import { createServer as createPlainServer } from "node:http";
+import { createSecureServer, type ServerHttp2Session } from "node:http2";
 import { createServer, type Server } from "node:https";
 import type { AddressInfo } from "node:net";
 import type { PeerCertificate } from "node:tls";
@@ -45,6 +46,30 @@ describe("WebhookClient", () => {
     const closed = once(server, "request").then(([request]) => once(request.socket, "close"));
     await client.call({ url: `${url}/brief`, caBundle }, {}, { timeoutMs: 10_000 });
     expect(await closed).toEqual([false]);
+  });
+
+  it("calls a URL on loopback over one HTTP/2 connection, and a Service over HTTP/1.1", async () => {
+    const tls = await createSelfSigned({ organization: "o", hosts: ["127.0.0.1", "hook.default.svc"], validDays: 1, nowMs: Date.now() });
+    const sessions: ServerHttp2Session[] = [];
+    const both = createSecureServer({ ...tls, allowHTTP1: true }, (request, response) => {
+      if (request.url !== "/slow") response.end(JSON.stringify(request.httpVersion));
+    }).on("session", (session) => sessions.push(session));
+    await once(both.listen(0, "127.0.0.1"), "listening");
+    const { port } = both.address() as AddressInfo;
+    const own = new WebhookClient({} as ObjectReader);
+    const call = (target: object, timeoutMs = 10_000) => own.call({ ...target, caBundle: btoa(tls.cert) }, {}, { timeoutMs });
+    const local = { url: `https://127.0.0.1:${port}` };
+    try {
+      expect(await Promise.all([call(local), call(local), call(local)])).toEqual(["2.0", "2.0", "2.0"]);
+      await expect(call({ url: `${local.url}/slow` }, 50)).rejects.toThrow("context deadline exceeded");
+      expect(sessions).toHaveLength(1);
+      await new Promise((resolve) => sessions[0]?.close(() => resolve(undefined)));
+      expect(await call(local)).toBe("2.0");
+      expect(await call({ service: { namespace: "default", name: "hook" }, endpoint: { host: "127.0.0.1", port } })).toBe("1.1");
+    } finally {
+      own.close();
+      both.close();
+    }
   });
 
   it("believes the given authority alone", async () => {

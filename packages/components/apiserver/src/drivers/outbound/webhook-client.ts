@@ -1,6 +1,7 @@
 // Calls webhooks over HTTPS. Services are reached at one of their endpoints: this server needs no route to service addresses.
 //
 // Owns:  the connections, which are kept for the next call.
+// W1. Only a URL on loopback is called over HTTP/2: one connection for all calls would load only one of a webhook's replicas.
 // Source: k8s.io/apiserver pkg/util/webhook.
 
 import { request as httpRequest } from "node:http";
@@ -13,10 +14,11 @@ import type { ClientRequest } from "@lenj/component-base";
 import type { ObjectReader } from "../../auth/ports.js";
 import type { WebhookCaller, WebhookTarget } from "../../core/webhook.js";
 import { endpointOfService } from "../../proxy/service-location.js";
+import { HTTP2Sessions } from "./http2-sessions.js";
 import { checkAlternativeNames, describeConnectionError } from "./server-identity.js";
 
 const answerBytesMax = 64 * 1024 * 1024;
-const connectionsPerHostMax = 16;
+const idleConnectionsPerHostMax = 25;
 
 interface Address {
   /** Throws for a Service that leads nowhere, which upstream finds when it connects. */
@@ -30,7 +32,12 @@ interface Address {
 
 export class WebhookClient implements WebhookCaller {
   readonly #reader: ObjectReader | undefined;
-  readonly #agent = new Agent({ ...keptConnections, maxSockets: connectionsPerHostMax, checkServerIdentity: checkAlternativeNames });
+  readonly #agent = new Agent({
+    ...keptConnections,
+    maxFreeSockets: idleConnectionsPerHostMax,
+    checkServerIdentity: checkAlternativeNames,
+  });
+  readonly #http2 = new HTTP2Sessions();
 
   /** Without a reader it finds URLs, but no services. */
   constructor(
@@ -84,6 +91,7 @@ export class WebhookClient implements WebhookCaller {
 
   close(): void {
     this.#agent.destroy();
+    this.#http2.close();
   }
 
   #addressOf({ url, service, endpoint }: WebhookTarget): Address {
@@ -107,7 +115,7 @@ export class WebhookClient implements WebhookCaller {
     };
   }
 
-  #post(
+  async #post(
     address: Address,
     body: string,
     { signal, ca, target }: { signal: AbortSignal; ca: string | undefined; target: WebhookTarget },
@@ -115,28 +123,36 @@ export class WebhookClient implements WebhookCaller {
     const { path, servername } = address;
     const { host, port } = address.locate();
     const isPlain = target.allowsHTTP === true && address.url.startsWith("http:");
-    const request = (isPlain ? httpRequest : httpsRequest)({
+    const tls = {
       host,
       port,
-      path,
-      signal,
-      agent: isPlain ? false : this.#agent,
-      method: "POST",
       // Names of hosts alone are sent along in the handshake; addresses are checked all the same.
       ...(/^[\d.]+$|:/.test(servername) ? {} : { servername }),
       // As for upstream, every certificate of a bundle is trusted as it is: envtest names a webhook's own, not who signed it.
       ...(ca !== undefined && { ca, allowPartialTrustChain: true }),
       ...(target.isInsecure === true && { rejectUnauthorized: false }),
       ...target.clientCertificate,
-      headers: {
-        ...(target.bearerToken !== undefined && !isPlain && { authorization: `Bearer ${target.bearerToken}` }),
-        host: `${servername}:${port}`,
-        "content-type": "application/json",
-        accept: "application/json",
-        "content-length": Buffer.byteLength(body),
-        "user-agent": "kube-apiserver-admission",
-      },
-    });
-    return fetchText(request, answerBytesMax, body);
+    };
+    const authority = `${servername.includes(":") ? `[${servername}]` : servername}:${port}`;
+    const headers = {
+      ...(target.bearerToken !== undefined && !isPlain && { authorization: `Bearer ${target.bearerToken}` }),
+      "content-type": "application/json",
+      accept: "application/json",
+      "content-length": Buffer.byteLength(body),
+      "user-agent": "kube-apiserver-admission",
+    };
+    // W1
+    if (!isPlain && /^(localhost|127\.[\d.]+|::1)$/.test(servername)) {
+      const head = { ...headers, ":authority": authority, ":path": path };
+      const limits = { signal, bytesMax: answerBytesMax };
+      const response = await this.#http2.post({ ...tls, checkServerIdentity: checkAlternativeNames }, head, body, limits);
+      if (response !== undefined) return response;
+    }
+    const options = { ...tls, path, signal, method: "POST", headers: { ...headers, host: authority } };
+    return fetchText(
+      isPlain ? httpRequest({ ...options, agent: false }) : httpsRequest({ ...options, agent: this.#agent }),
+      answerBytesMax,
+      body,
+    );
   }
 }
