@@ -186,7 +186,6 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     requestTimeoutMs: settings.requestTimeoutMs,
     allowAnonymous: auth.anonymous?.enabled ?? settings.allowAnonymous,
     ...(auth.anonymous?.paths !== undefined && { anonymousPaths: auth.anonymous.paths }),
-    alwaysAllowPaths: settings.alwaysAllowPaths,
     auditor: settings.auditor ?? noAuditor,
     metrics: createRequestMetrics(metrics),
     newAuditID: () => generateUID(random),
@@ -197,7 +196,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     writer,
     clock,
     logger,
-    client: settings.proxyClient ?? { cert: undefined, key: undefined },
+    client: settings.proxyClient,
     connectTimeoutMs: extensionConnectTimeoutMs,
   });
   const faults = new ApiFaults(handlerContext);
@@ -216,6 +215,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     metrics,
     serverAddress: () => `${settings.advertiseAddress}:${port}`,
     wellKnown: auth.documents,
+    pages: settings.pages,
   });
   const routes = withJournalRoute(documents, handlerContext.journal);
   const rest = new RESTFront({

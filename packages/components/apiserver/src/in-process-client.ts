@@ -40,7 +40,7 @@ export function createInProcessDiscovery({ handlerContext }: Pick<APIServer, "ha
   return {
     discover: async () => {
       const { groups } = handlerContext.resources();
-      if (last?.groups !== groups) last = { groups, discovery: parseDiscovery([aggregatedDiscovery(groups, "v2") as GroupDiscoveryList]) };
+      if (last?.groups !== groups) last = { groups, discovery: parseDiscovery([aggregatedDiscovery(groups) as GroupDiscoveryList]) };
       return last.discovery;
     },
   };

@@ -3,21 +3,24 @@ import { hostname, networkInterfaces } from "node:os";
 import { generateUID } from "@lenj/apimachinery";
 import { kubernetesRelease } from "@lenj/base";
 import type { ComponentContext } from "@lenj/component-base";
-import { createClientMetrics, type RunningComponent, readTLSFiles, runComponent, watchTLSFiles } from "@lenj/component-base";
+import { createClientMetrics, type RunningComponent, readTLSFiles, runComponent } from "@lenj/component-base";
 import { createEtcdClient } from "@lenj/etcd-client";
 import { parseApiFaultSet } from "@lenj/faults";
 import { loadDescriptions } from "@lenj/proto/k8s-schema";
 import { createAuth } from "./auth/index.js";
 import type { ClusterAuthentication } from "./bootstrap/cluster-authentication.js";
-import { identityLeaseHook } from "./bootstrap/identity-lease.js";
+import { identityLeaseHook, leaseNameOf } from "./bootstrap/identity-lease.js";
 import { isGlobalUnicast, parseIPRange } from "./core/ip-range.js";
 import { keptEncodings, keptEncodingsAgeMs } from "./core/kept-encodings.js";
 import { parsePortRange } from "./core/port-bitmap.js";
+import { ConfigurationMetrics } from "./drivers/configuration-metrics.js";
+import { debugPages } from "./drivers/debug-pages.js";
+import { Certificates } from "./drivers/files/certificates.js";
 import { readAdmissionConfiguration } from "./drivers/files/open-admission.js";
 import { openAudit } from "./drivers/files/open-audit.js";
-import type { ServerTLS } from "./drivers/http/server.js";
 import { componentChecks } from "./drivers/outbound/component-checks.js";
 import { WebhookClient } from "./drivers/outbound/webhook-client.js";
+import { countCertificateDurations, createWebhookMetrics, registerProcessMetrics } from "./drivers/server-metrics.js";
 import { compactionRecord } from "./drivers/store/compaction-record.js";
 import { runCompactor } from "./drivers/store/compactor.js";
 import { openStorage } from "./drivers/store/open-storage.js";
@@ -26,7 +29,7 @@ import { checkRuntimeConfig, emulatedAPI } from "./emulation/index.js";
 import { type APIServerOptions, apiserverFlags, validateOptions } from "./options.js";
 import type { KubeletAccess } from "./proxy/subresource-proxies.js";
 import type { StorageMediaType } from "./resources/schema-codec.js";
-import { type ServerSettings, startServer } from "./server.js";
+import { startServer } from "./server.js";
 
 void runComponent({
   name: "lenj-apiserver",
@@ -37,14 +40,22 @@ void runComponent({
   start,
 });
 
+const build = {
+  commit: "",
+  buildDate: "1970-01-01T00:00:00Z",
+  runtimeVersion: process.version,
+  platform: `${process.platform}/${process.arch === "x64" ? "amd64" : process.arch}`,
+};
+
 async function start(options: APIServerOptions, context: ComponentContext): Promise<RunningComponent> {
   const { logger, clock, random, emulation = { release: kubernetesRelease, gates: {} } } = context;
   const client = createEtcdClient({ endpoints: options.etcdServers, tls: storeTLS(options), logger });
-  const tlsFiles = servingFiles(options);
+  const certificates = new Certificates(options);
   const keyRoot = `${options.etcdPrefix.replace(/\/+$/, "")}/`;
   const { storage, close: closeStorage } = openStorage(client, options, keyRoot, context);
   const apiAudiences = options.apiAudiences.length > 0 ? options.apiAudiences : options.serviceAccountApiAudiences;
   const audit = await openAudit(options, context);
+  registerProcessMetrics(context.metrics, client);
   const server = await startServer(
     {
       ...emulatedAPI(emulation, options.runtimeConfig),
@@ -56,10 +67,23 @@ async function start(options: APIServerOptions, context: ComponentContext): Prom
       storageMediaType: options.storageMediaType as StorageMediaType,
       address: options.bindAddress,
       port: options.securePort,
-      tls: serverTLS(readTLSFiles(tlsFiles), options),
+      tls: certificates.tls,
+      hsts: options.strictTransportSecurityDirectives.join("; "),
+      pages: debugPages(options, emulation, build),
       createAuth: async ({ reader }) => {
-        const auth = await createAuth({ options: { ...options, apiAudiences }, reader, clock, random, logger, emulation });
         const address = isGlobalUnicast(options.bindAddress) ? options.bindAddress : "";
+        const metrics = new ConfigurationMetrics(context.metrics, leaseNameOf(hostname() + address));
+        const auth = await createAuth({
+          options: { ...options, apiAudiences },
+          certificates,
+          reader,
+          clock,
+          random,
+          logger,
+          metrics,
+          emulation,
+        });
+        context.signal.addEventListener("abort", countCertificateDurations(context.metrics, reader));
         return { ...auth, hooks: [...auth.hooks, identityLeaseHook({ hostname: hostname(), address, runID: generateUID(random) }, clock)] };
       },
       admission: {
@@ -67,6 +91,7 @@ async function start(options: APIServerOptions, context: ComponentContext): Prom
         emulation,
         enabled: options.enableAdmissionPlugins,
         disabled: options.disableAdmissionPlugins,
+        onWebhookCall: createWebhookMetrics(context.metrics),
         deniesPrivileged: !options.allowPrivileged,
         tolerationSeconds: {
           notReady: options.defaultNotReadyTolerationSeconds,
@@ -75,20 +100,18 @@ async function start(options: APIServerOptions, context: ComponentContext): Prom
       },
       ...(audit !== undefined && { auditor: audit.auditor }),
       ...(options.apiFaults !== "" && { apiFaults: parseApiFaultSet(options.apiFaults) }),
-      allowAnonymous: options.anonymousAuth,
-      // They stand in for the role system:public-info-viewer until the roles are read.
-      alwaysAllowPaths: options.authorizationMode.includes("RBAC") ? options.authorizationAlwaysAllowPaths : [],
+      allowAnonymous: options.anonymousAuth && !options.authorizationMode.includes("AlwaysAllow"),
       maxRequestsInFlight: options.maxRequestsInflight,
       maxMutatingRequestsInFlight: options.maxMutatingRequestsInflight,
       isFair: options.enablePriorityAndFairness,
       requestTimeoutMs: options.requestTimeout,
       advertiseAddress: advertiseAddress(options),
       grpcPort: options.grpcPort === 0 ? undefined : options.grpcPort,
-      kubelets: kubeletAccess(options),
-      proxyClient: proxyClient(options),
+      kubelets: kubeletAccess(options, certificates),
+      proxyClient: certificates.proxyClient,
       createWebhooks: (reader) => new WebhookClient(reader, createClientMetrics(context.metrics)),
       components: componentChecks(options.componentHealthUrls, options.etcdServers, client),
-      clusterAuthentication: clusterAuthentication(options),
+      clusterAuthentication: () => clusterAuthentication(options, certificates),
       serviceRanges: options.serviceClusterIpRange.split(",").map((range) => parseIPRange(range)),
       nodePortRange: parsePortRange(options.serviceNodePortRange),
       kubernetesServiceNodePort: options.kubernetesServiceNodePort,
@@ -102,16 +125,11 @@ async function start(options: APIServerOptions, context: ComponentContext): Prom
               ),
       shutdownDelayMs: options.shutdownDelayDuration,
       eventTTLSeconds: Math.ceil(options.eventTtl / 1_000),
-      build: {
-        commit: "",
-        buildDate: "1970-01-01T00:00:00Z",
-        runtimeVersion: process.version,
-        platform: `${process.platform}/${process.arch === "x64" ? "amd64" : process.arch}`,
-      },
+      build,
     },
     context,
   );
-  const stopWatching = watchTLSFiles(tlsFiles, (material) => server.replaceCertificate(serverTLS(material, options)));
+  const stopWatching = certificates.watch(() => server.replaceCertificate(certificates.tls));
   const aging = setInterval(() => keptEncodings.forgetOlder(), keptEncodingsAgeMs);
   return {
     failed: server.failed,
@@ -131,23 +149,24 @@ function storeTLS(options: APIServerOptions): NonNullable<Parameters<typeof crea
   return { ...(ca !== undefined && { ca }), ...(cert !== undefined && { cert }), ...(key !== undefined && { key }) };
 }
 
-function kubeletAccess(options: APIServerOptions): KubeletAccess {
-  const { cert, key, ca } = readTLSFiles({
-    certFile: options.kubeletClientCertificate,
-    keyFile: options.kubeletClientKey,
-    caFile: options.kubeletCertificateAuthority,
-  });
-  return { preferredAddressTypes: options.kubeletPreferredAddressTypes, cert, key, ca, connectTimeoutMs: options.kubeletTimeout };
+function kubeletAccess(options: APIServerOptions, { kubeletClient }: Certificates): KubeletAccess {
+  return {
+    preferredAddressTypes: options.kubeletPreferredAddressTypes,
+    connectTimeoutMs: options.kubeletTimeout,
+    get cert() {
+      return kubeletClient().cert;
+    },
+    get key() {
+      return kubeletClient().key;
+    },
+    get ca() {
+      return kubeletClient().ca;
+    },
+  };
 }
 
-function proxyClient(options: APIServerOptions): NonNullable<ServerSettings["proxyClient"]> {
-  const { cert, key } = readTLSFiles({ certFile: options.proxyClientCertFile, keyFile: options.proxyClientKeyFile });
-  return { cert, key };
-}
-
-function clusterAuthentication(options: APIServerOptions): ClusterAuthentication {
-  const { ca: clientCA } = readTLSFiles({ caFile: options.clientCaFile });
-  const { ca: frontProxyCA } = readTLSFiles({ caFile: options.requestheaderClientCaFile });
+function clusterAuthentication(options: APIServerOptions, certificates: Certificates): ClusterAuthentication {
+  const [clientCA, frontProxyCA] = [certificates.clientCA()?.pem, certificates.frontProxyCA()?.pem];
   if (frontProxyCA === undefined) return { clientCA, requestHeader: undefined };
   return {
     clientCA,
@@ -159,25 +178,6 @@ function clusterAuthentication(options: APIServerOptions): ClusterAuthentication
       groupHeaders: options.requestheaderGroupHeaders,
       extraHeaderPrefixes: options.requestheaderExtraHeadersPrefix,
     },
-  };
-}
-
-function servingFiles(options: APIServerOptions): { certFile: string; keyFile: string; caFile: string } {
-  return {
-    certFile: options.tlsCertFile !== "" ? options.tlsCertFile : `${options.certDir}/apiserver.crt`,
-    keyFile: options.tlsPrivateKeyFile !== "" ? options.tlsPrivateKeyFile : `${options.certDir}/apiserver.key`,
-    caFile: options.clientCaFile,
-  };
-}
-
-function serverTLS(material: ReturnType<typeof readTLSFiles>, options: APIServerOptions): ServerTLS {
-  if (material.cert === undefined || material.key === undefined) throw new Error("Cannot serve: certificate or key is missing");
-  return {
-    cert: material.cert,
-    key: material.key,
-    clientCA: material.ca,
-    minVersion: options.tlsMinVersion === "VersionTLS13" ? "TLSv1.3" : "TLSv1.2",
-    cipherSuites: options.tlsCipherSuites,
   };
 }
 

@@ -1,5 +1,6 @@
 // The api-server's flags, named and defaulted as kube-apiserver's.
 import { existsSync } from "node:fs";
+import { isIP } from "node:net";
 import {
   boolFlag,
   durationFlag,
@@ -19,6 +20,25 @@ function fileListFlag(description: string): FlagSpec<readonly string[]> {
   return { ...list, parse: (text, previous) => (existsSync(text) ? [...(previous ?? []), text] : list.parse(text, previous)) };
 }
 
+interface SNICertKey {
+  readonly certFile: string;
+  readonly keyFile: string;
+  /** Separated by commas. Default: those in the certificate. */
+  readonly names?: string;
+}
+
+const sniFlag: FlagSpec<readonly SNICertKey[]> = {
+  ...stringFlag("A further serving certificate, chosen by SNI: CERT_FILE,KEY_FILE[:NAME,...]; default names: those in the certificate"),
+  default: [],
+  parse: (text, previous: readonly SNICertKey[] | undefined) => {
+    const [, certFile, keyFile, names] = /^([^,]+),((?:[A-Z]:\\)?[^,:]+)(?::(.+))?$/.exec(text.trim()) ?? [];
+    if (certFile === undefined || keyFile === undefined) throw new Error("expected comma separated certificate and key file paths");
+    if (names?.split(",").some((name) => isIP(name) !== 0))
+      throw new Error("Lenj cannot choose a certificate by IP address; use DNS names");
+    return [...(previous ?? []), { certFile, keyFile, ...(names !== undefined && { names }) }];
+  },
+};
+
 export const apiserverFlags = {
   "advertise-address": stringFlag(
     "IP address on which to advertise the apiserver to members of the cluster; default: --bind-address, or the address of the default route",
@@ -27,7 +47,7 @@ export const apiserverFlags = {
   "admission-control-config-file": stringFlag(
     "File with an AdmissionConfiguration for PodSecurity, ResourceQuota, EventRateLimit, PodNodeSelector, PodTolerationRestriction and the webhook plugins",
   ),
-  "anonymous-auth": boolFlag("Enable anonymous requests to the secure port", true),
+  "anonymous-auth": boolFlag("Enable anonymous requests to the secure port, unless --authorization-mode has AlwaysAllow", true),
   "api-audiences": listFlag("Identifiers of the API; service account tokens must name one of them (default: the issuer)"),
   "api-faults": stringFlag("Set by a lab's supervisor: the API faults to start with, as JSON. It also lets system:masters change them"),
   "audit-log-maxage": intFlag("Days to keep rotated audit logs; 0 means no limit", 0),
@@ -43,11 +63,6 @@ export const apiserverFlags = {
   "audit-webhook-config-file": stringFlag("Kubeconfig of the webhook that receives audit events"),
   "audit-webhook-initial-backoff": durationFlag("Delay before the first retry of a failed batch", 10_000),
   "authentication-config": stringFlag("File with an AuthenticationConfiguration that lists trusted JWT issuers"),
-  "authorization-always-allow-paths": listFlag("Paths that need no authorization, if --authorization-mode has RBAC", [
-    "/healthz",
-    "/readyz",
-    "/livez",
-  ]),
   "authentication-token-webhook-cache-ttl": durationFlag("How long to cache responses from the token webhook", 120_000),
   "authentication-token-webhook-config-file": stringFlag("Kubeconfig of the webhook that authenticates bearer tokens"),
   "authentication-token-webhook-version": stringFlag("API version of the TokenReviews sent to the webhook: v1 or v1beta1", "v1beta1"),
@@ -141,10 +156,12 @@ export const apiserverFlags = {
     "How built-in objects are stored: application/vnd.kubernetes.protobuf or application/json",
     "application/vnd.kubernetes.protobuf",
   ),
+  "strict-transport-security-directives": listFlag("Directives of the HSTS header, such as max-age=31536000,includeSubDomains"),
   "tls-cert-file": stringFlag("Serving certificate, followed by intermediates"),
   "tls-cipher-suites": listFlag("Cipher suites for TLS 1.2 on the HTTPS port, by their IANA names; default: those of Node.js"),
   "tls-min-version": stringFlag("Oldest TLS version on the HTTPS port: VersionTLS12 or VersionTLS13", "VersionTLS12"),
   "tls-private-key-file": stringFlag("Key of --tls-cert-file"),
+  "tls-sni-cert-key": sniFlag,
   "token-auth-file": stringFlag("CSV of token, user, uid and groups"),
   "watch-cache": boolFlag("Accepted and ignored: reads are always served through the watch cache", true),
 } as const satisfies FlagSpecs;
@@ -214,6 +231,8 @@ export function validateOptions(options: APIServerOptions): string[] {
   if (options.serviceAccountMaxTokenExpiration !== 0 && options.serviceAccountMaxTokenExpiration < 3_600_000)
     problems.push("the service-account-max-token-expiration must be between 1 hour and 2^32 seconds");
   if (!/^VersionTLS1[23]$/.test(options.tlsMinVersion)) problems.push("--tls-min-version must be VersionTLS12 or VersionTLS13");
+  if (!options.strictTransportSecurityDirectives.every((directive) => /^(max-age=[^=]*|includeSubDomains|preload)$/.test(directive)))
+    problems.push("--strict-transport-security-directives invalid, allowed values: max-age=expireTime, includeSubDomains, preload");
   if (!options.etcdPrefix.startsWith("/")) problems.push("--etcd-prefix must start with a slash");
   return problems;
 }

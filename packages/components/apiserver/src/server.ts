@@ -17,6 +17,8 @@ export interface ServerSettings extends APIServerSettings {
   readonly address: string;
   readonly port: number;
   readonly tls: ServerTLS;
+  /** The value of the header Strict-Transport-Security. */
+  readonly hsts?: string;
   /** Undefined: no gRPC front. */
   readonly grpcPort: number | undefined;
 }

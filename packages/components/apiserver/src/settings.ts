@@ -7,6 +7,7 @@ import type { Emulation } from "@lenj/component-base/emulation";
 import type { ApiFaultSet } from "@lenj/faults";
 import type { Registry } from "prom-client";
 import type { AdmissionDependencies, AdmissionPlugin, PluginRules } from "./admission/ports.js";
+import type { WebhookObserver } from "./admission/webhooks/webhooks.js";
 import type { Auditor } from "./audit/auditor.js";
 import type { AuthModule, ObjectReader } from "./auth/ports.js";
 import type { ClusterAuthentication } from "./bootstrap/cluster-authentication.js";
@@ -22,6 +23,7 @@ import type { Relay } from "./proxy/relay.js";
 import type { KubeletAccess } from "./proxy/subresource-proxies.js";
 import type { CacheReader } from "./resources/cache-reader.js";
 import type { StorageMediaType } from "./resources/schema-codec.js";
+import type { Answer } from "./rest/respond.js";
 
 export interface ServerContext {
   readonly logger: Logger;
@@ -46,6 +48,7 @@ export interface APIServerSettings {
   readonly storageMediaType: StorageMediaType;
   readonly createAuth: (tools: { readonly reader: CacheReader }) => Promise<AuthModule>;
   readonly admission: PluginRules &
+    WebhookObserver &
     Pick<AdmissionDependencies, "enabled" | "disabled" | "deniesPrivileged" | "tolerationSeconds"> & {
       /** In place of the built-in ones. */
       readonly plugins?: readonly AdmissionPlugin[];
@@ -55,7 +58,6 @@ export interface APIServerSettings {
   /** The API faults to start with. If it is set, administrators can replace them over REST. */
   readonly apiFaults?: ApiFaultSet;
   readonly allowAnonymous: boolean;
-  readonly alwaysAllowPaths: readonly string[];
   readonly maxRequestsInFlight: number;
   readonly maxMutatingRequestsInFlight: number;
   /** Shares both limits among flows of requests, instead of refusing whoever comes late. */
@@ -75,9 +77,11 @@ export interface APIServerSettings {
   /** Default: none is called, which fails what asks for one. */
   readonly createWebhooks?: (reader: ObjectReader) => WebhookCaller & { close(): void };
   /** The certificate by which extension servers know this one. */
-  readonly proxyClient?: { readonly cert: string | undefined; readonly key: string | undefined };
+  readonly proxyClient?: () => { readonly cert?: string; readonly key?: string };
+  /** Further paths outside the resource API, such as /statusz. */
+  readonly pages?: ReadonlyMap<string, (answer: Answer) => Promise<void>>;
   /** What extension servers have to know to believe the same clients. */
-  readonly clusterAuthentication?: ClusterAuthentication;
+  readonly clusterAuthentication?: () => ClusterAuthentication;
   /** The primary family first; at least one. */
   readonly serviceRanges: readonly IPRange[];
   readonly nodePortRange: PortRange;

@@ -206,7 +206,6 @@ export function assembleAPIServer(ports: ServerPorts): Promise<APIServer> {
       createAuth: async ({ reader }) => (ports.authorization === "RBAC" ? createRBACAuth(reader, clock) : alwaysAllowAuth),
       admission: { enabled: [], disabled: [], tolerationSeconds: { notReady: 300, unreachable: 300 } },
       allowAnonymous: false,
-      alwaysAllowPaths: [],
       maxRequestsInFlight: 0,
       maxMutatingRequestsInFlight: 0,
       requestTimeoutMs: 60_000,

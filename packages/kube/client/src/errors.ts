@@ -60,9 +60,11 @@ export function apiErrorFromBody(httpCode: number, body: string): ApiError {
   const message =
     httpCode === 404
       ? "the server could not find the requested resource"
-      : text === ""
-        ? `the server responded with the status code ${httpCode} but did not return more information`
-        : `an error on the server (${JSON.stringify(text.slice(0, 2048))}) has prevented the request from succeeding`;
+      : httpCode === 504
+        ? "the server was unable to return a response in the time allotted, but may still be processing the request"
+        : text === ""
+          ? `the server responded with the status code ${httpCode} but did not return more information`
+          : `an error on the server (${JSON.stringify(text.slice(0, 2048))}) has prevented the request from succeeding`;
   return new ApiError({ status: "Failure", code: httpCode, reason: reasonOf[httpCode] ?? "Unknown", message });
 }
 

@@ -3,19 +3,22 @@
 // Owns:  what is known of each extension server; the Available condition of its APIService.
 // A1. An APIService with a service goes before this server's own resources of the same group and version.
 // A2. The other server learns who asks from headers that only this server, by its certificate, may set; the client's own are dropped.
+// A3. Only the probe of /apis/<group>/<version> decides availability. A failure of discovery makes the version stale, and nothing else.
 // Source: k8s.io/kube-aggregator pkg/apiserver/handler_proxy.go, pkg/controllers/status/remote.
 import { formatTime, semanticEqual } from "@lenj/apimachinery";
-import { type Clock, type Logger, Notifier, startDeadline, type TaskGroup } from "@lenj/base";
+import { attempt, type Clock, type Logger, Notifier, startDeadline, type TaskGroup } from "@lenj/base";
 import { decodeBase64, decodeUTF8 } from "@lenj/base/bytes";
 import type { apiregistrationv1 } from "@lenj/proto/k8s";
 import type { ObjectReader, UserInfo } from "../auth/ports.js";
+import { aggregatedType } from "../core/media-type.js";
 import type { DirectWriter } from "../handlers/direct-writer.js";
 import { forwardedHeaders, type Relay, type RelayTarget } from "../proxy/relay.js";
 import { endpointOfService } from "../proxy/service-location.js";
 import type { RequestRecord } from "../request/record.js";
 import type { Exchange } from "../rest/exchange.js";
+import { sendText } from "../rest/respond.js";
 import { type APIService, type Finding, findObstacle, passed } from "./availability.js";
-import { aggregatedFrom, type RemoteVersion } from "./remote-group.js";
+import { type RemoteVersion, resourcesOfAggregated, resourcesOfLegacy } from "./remote-group.js";
 
 const resource = { group: "apiregistration.k8s.io", resource: "apiservices" } as const;
 /** Servers that answered are asked again after this, others sooner. */
@@ -31,7 +34,7 @@ export interface AggregatorTools {
   readonly clock: Clock;
   readonly logger: Logger;
   /** By which extension servers know this one. */
-  readonly client: { readonly cert: string | undefined; readonly key: string | undefined };
+  readonly client: (() => { readonly cert?: string; readonly key?: string }) | undefined;
   readonly connectTimeoutMs: number;
 }
 
@@ -40,6 +43,7 @@ export class Aggregator {
   /** By "group/version". */
   readonly #services = new Map<string, APIService>();
   readonly #known = new Map<string, RemoteVersion>();
+  readonly #available = new Set<string>();
   #versions: readonly RemoteVersion[] = [];
   readonly #changes = new Notifier();
 
@@ -70,17 +74,14 @@ export class Aggregator {
     const name = `${group}/${version}`;
     const service = root === "apis" ? this.#services.get(name) : undefined;
     if (service === undefined) return false;
-    if (this.#known.get(name)?.freshness !== "Current") {
-      await exchange.send(
-        503,
-        { "content-type": "text/plain; charset=utf-8", "x-content-type-options": "nosniff" },
-        "service unavailable\n",
-      );
+    if (!this.#available.has(name)) {
+      await sendText(exchange, 503, "service unavailable\n");
       return true;
     }
     const target = this.#targetOf(service, `${exchange.path}${exchange.rawQuery}`);
     const headers = identityHeaders(record.actor);
-    if (exchange.upgrade === undefined) await this.#tools.relay.request(exchange, target, { signal, headers, dropped: isIdentity });
+    if (exchange.upgrade === undefined)
+      await this.#tools.relay.request(exchange, target, { signal, headers, dropped: isIdentity, refusesRedirects: true });
     else
       await this.#tools.relay.upgrade(exchange.upgrade, target, {
         ...forwardedHeaders(exchange.headers(), exchange.remoteAddress, isIdentity),
@@ -97,7 +98,10 @@ export class Aggregator {
       if (!semanticEqual(before.spec, after.spec)) this.#changes.notify();
       return;
     }
-    if (before !== undefined && this.#services.delete(nameOf(before))) this.#note(nameOf(before), undefined);
+    if (before !== undefined && this.#services.delete(nameOf(before))) {
+      this.#available.delete(nameOf(before));
+      this.#note(nameOf(before), undefined);
+    }
     if (after?.spec?.service === undefined) return;
     this.#services.set(nameOf(after), after);
     this.#note(nameOf(after), unknownVersion(after));
@@ -115,44 +119,22 @@ export class Aggregator {
     const { clock } = this.#tools;
     while (!signal.aborted) {
       await Promise.all([...this.#services].map(([name, service]) => this.#check(name, service, signal)));
-      const isCalm = this.#versions.every(({ freshness }) => freshness === "Current");
+      const isCalm = this.#available.size === this.#services.size && this.#versions.every(({ freshness }) => freshness === "Current");
       await this.#changes.wait(clock, this.#services.size === 0 ? undefined : isCalm ? checkIntervalMs : retryIntervalMs, signal);
     }
   }
 
   async #check(name: string, service: APIService, signal: AbortSignal): Promise<void> {
     const { clock, logger, reader, writer } = this.#tools;
-    let finding = findObstacle(reader, service);
-    let version = unknownVersion(service);
-    if (finding === undefined) {
-      const path = `/apis/${name}`;
-      const deadline = startDeadline(clock, answerTimeoutMs, signal);
-      try {
-        const target = this.#targetOf(service, path);
-        const { code, text } = await this.#tools.relay.get(target, {
-          headers: { ...identityHeaders(aggregator), accept: "application/json" },
-          signal: deadline.signal,
-        });
-        const url = `https://${target.host}:${target.port}${path}`;
-        if (code < 200 || code > 299) throw new Error(`failing or missing response from ${url}: bad status from ${url}: ${code}`);
-        version = {
-          ...version,
-          resources: aggregatedFrom(JSON.parse(text), version),
-          freshness: "Current",
-          openapiURL: await this.#openapiOf(service, name, deadline.signal),
-        };
-        finding = passed;
-      } catch (error) {
-        if (signal.aborted) return;
-        finding = { status: "False", reason: "FailedDiscoveryCheck", message: (error as Error).message };
-      } finally {
-        deadline.cancel();
-      }
-    }
+    const obstacle = findObstacle(reader, service);
+    const [finding, version] = obstacle === undefined ? await this.#ask(name, service, signal) : [obstacle, unknownVersion(service)];
+    if (signal.aborted) return;
     // It may have changed or gone meanwhile; then it is checked anew.
     const present = this.#services.get(name);
     if (present === undefined || !semanticEqual(present.spec, service.spec)) return;
     this.#note(name, version);
+    if (finding === passed) this.#available.add(name);
+    else this.#available.delete(name);
     const next = withAvailability(present, finding, clock.wallMs());
     if (next === undefined) return;
     await writer.update(resource, undefined, next, signal, "status").catch((error: unknown) => {
@@ -160,15 +142,28 @@ export class Aggregator {
     });
   }
 
-  /** Not every extension server describes its types. */
-  async #openapiOf(service: APIService, name: string, signal: AbortSignal): Promise<string | undefined> {
-    const { code, text } = await this.#tools.relay.get(this.#targetOf(service, "/openapi/v3"), {
-      headers: { ...identityHeaders(aggregator), accept: "application/json" },
-      signal,
-    });
-    if (code !== 200) return undefined;
-    const { paths } = JSON.parse(text) as { paths?: Readonly<Record<string, { serverRelativeURL?: string }>> };
-    return paths?.[`apis/${name}`]?.serverRelativeURL;
+  /** A3. Not every extension server has both forms of discovery, or describes its types. */
+  async #ask(name: string, service: APIService, signal: AbortSignal): Promise<[Finding, RemoteVersion]> {
+    const deadline = startDeadline(this.#tools.clock, answerTimeoutMs, signal);
+    const get = async (path: string, accept = "application/json"): Promise<unknown> => {
+      const target = this.#targetOf(service, path);
+      const headers = { ...identityHeaders(aggregator), accept };
+      const { code, text } = await this.#tools.relay.get(target, { headers, signal: deadline.signal });
+      const url = `https://${target.host}:${target.port}${path}`;
+      if (code < 200 || code > 299) throw new Error(`failing or missing response from ${url}: bad status from ${url}: ${code}`);
+      return attempt(() => JSON.parse(text));
+    };
+    const results = await Promise.allSettled([get(`/apis/${name}`), get("/apis", aggregatedType), get("/openapi/v3")]);
+    deadline.cancel();
+    const [legacy, aggregated, openapi] = results.map((result) => (result.status === "fulfilled" ? result.value : undefined));
+    const version = unknownVersion(service);
+    const resources = attempt(() => resourcesOfAggregated(aggregated, version) ?? resourcesOfLegacy(legacy, version));
+    const { paths } = (openapi ?? {}) as { paths?: Readonly<Record<string, { serverRelativeURL?: string }>> };
+    const [probe] = results;
+    return [
+      probe.status === "fulfilled" ? passed : { status: "False", reason: "FailedDiscoveryCheck", message: probe.reason.message },
+      { ...version, ...(resources && { resources, freshness: "Current" }), openapiURL: paths?.[`apis/${name}`]?.serverRelativeURL },
+    ];
   }
 
   #targetOf({ spec }: APIService, path: string): RelayTarget {
@@ -180,7 +175,7 @@ export class Aggregator {
       ...endpointOfService(reader, namespace, name, String(port)),
       path,
       tls: {
-        ...client,
+        ...client?.(),
         ca: ca === "" ? undefined : ca,
         isVerified: spec?.insecureSkipTLSVerify !== true,
         servername: `${name}.${namespace}.svc`,
@@ -191,7 +186,8 @@ export class Aggregator {
 }
 
 function unknownVersion({ spec }: APIService): RemoteVersion {
-  return { group: spec?.group ?? "", version: spec?.version ?? "", resources: [], freshness: "Stale" };
+  const { group = "", version = "", groupPriorityMinimum = 0, versionPriority = 0 } = spec ?? {};
+  return { group, version, groupPriorityMinimum, versionPriority, resources: [], freshness: "Stale" };
 }
 
 function withAvailability(service: APIService, finding: Finding, nowMs: number): APIService | undefined {

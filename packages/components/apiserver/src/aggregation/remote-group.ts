@@ -1,14 +1,9 @@
 // What an extension server says of itself, in the form of this server's own discovery.
-import { compareKubeVersions, formatAPIVersion, isJSONObject } from "@lenj/apimachinery";
+import { isJSONObject } from "@lenj/apimachinery";
+import type { AggregatedDiscovery, ListedVersion } from "../core/discovery.js";
 
 /** One group and version that another server answers. */
-export interface RemoteVersion {
-  readonly group: string;
-  readonly version: string;
-  /** As the aggregated form of discovery lists them. */
-  readonly resources: readonly object[];
-  /** Stale: the server did not answer lately, and nobody knows what it has. */
-  readonly freshness: "Current" | "Stale";
+export interface RemoteVersion extends ListedVersion {
   /** Where its OpenAPI document is, relative to either server; undefined when it has none. */
   readonly openapiURL?: string | undefined;
 }
@@ -25,10 +20,24 @@ interface LegacyResource {
   readonly categories?: readonly string[];
 }
 
-/** Throws Error when `document` is no APIResourceList. */
-export function aggregatedFrom(document: unknown, { group, version }: Pick<RemoteVersion, "group" | "version">): object[] {
+/** From an APIGroupDiscoveryList; undefined for any other document. */
+export function resourcesOfAggregated(document: unknown, { group, version }: RemoteVersion): readonly object[] | undefined {
+  if (!isJSONObject(document) || document["kind"] !== "APIGroupDiscoveryList") return undefined;
+  const { items } = document as Partial<AggregatedDiscovery>;
+  const listed = items?.find(({ metadata }) => metadata.name === group)?.versions.find((each) => each.version === version);
+  // Older clients crash on an entry without it.
+  const responseKind = { group: "", version: "", kind: "" };
+  return (listed?.resources ?? []).map(({ subresources, ...resource }: { subresources?: object[] }) => ({
+    responseKind,
+    ...resource,
+    ...(subresources && { subresources: subresources.map((subresource) => ({ responseKind, ...subresource })) }),
+  }));
+}
+
+/** From an APIResourceList; undefined for any other document. */
+export function resourcesOfLegacy(document: unknown, { group, version }: RemoteVersion): object[] | undefined {
   const listed = isJSONObject(document) ? document["resources"] : undefined;
-  if (!Array.isArray(listed)) throw new Error(`no list of resources at /apis/${formatAPIVersion(group, version)}`);
+  if (!Array.isArray(listed)) return undefined;
   const all = listed as unknown as LegacyResource[];
   const kindOf = (resource: LegacyResource): object => ({
     group: resource.group || group,
@@ -62,51 +71,4 @@ export function withRemoteDocuments(index: object, remote: readonly RemoteVersio
     openapiURL === undefined ? [] : [[`apis/${group}/${version}`, { serverRelativeURL: openapiURL }] as const],
   );
   return { ...index, paths: { ...own, ...Object.fromEntries(others) } };
-}
-
-interface GroupDiscovery {
-  readonly metadata: { readonly name: string };
-  readonly versions: readonly { readonly version: string }[];
-}
-
-/** An APIGroupDiscoveryList with the versions of other servers in it; they replace this server's own of the same name. */
-export function withRemoteVersions(document: object, remote: readonly RemoteVersion[]): object {
-  const { items } = document as { items: readonly GroupDiscovery[] };
-  const known = new Set(items.map(({ metadata }) => metadata.name));
-  const added = [...new Set(remote.map(({ group }) => group))].filter((group) => !known.has(group));
-  const groups = [...items, ...added.map((name): GroupDiscovery => ({ metadata: { name }, versions: [] }))];
-  return {
-    ...document,
-    items: groups.map((group) => {
-      const own = remote.filter((version) => version.group === group.metadata.name);
-      if (own.length === 0) return group;
-      const others = group.versions.filter(({ version }) => !own.some((one) => one.version === version));
-      const versions = own.map(({ version, resources, freshness }) => ({ version, resources, freshness }));
-      return { ...group, versions: [...others, ...versions].sort((a, b) => compareKubeVersions(a.version, b.version)) };
-    }),
-  };
-}
-
-interface LegacyGroup {
-  readonly name: string;
-  readonly versions: readonly { readonly groupVersion: string; readonly version: string }[];
-  readonly preferredVersion?: unknown;
-}
-
-/** The same for an APIGroupList. */
-export function withRemoteGroups(document: object, remote: readonly RemoteVersion[]): object {
-  const { groups } = document as { groups: readonly LegacyGroup[] };
-  const names = [...new Set([...groups.map(({ name }) => name), ...remote.map(({ group }) => group)])];
-  return {
-    ...document,
-    groups: names.map((name) => {
-      const known = groups.find((group) => group.name === name);
-      const own = remote.filter(({ group }) => group === name);
-      if (known !== undefined && own.length === 0) return known;
-      const versions = [...new Set([...(known?.versions ?? []).map(({ version }) => version), ...own.map(({ version }) => version)])]
-        .sort(compareKubeVersions)
-        .map((version) => ({ groupVersion: formatAPIVersion(name, version), version }));
-      return { name, versions, preferredVersion: versions[0] };
-    }),
-  };
 }

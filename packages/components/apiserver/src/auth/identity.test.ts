@@ -26,6 +26,15 @@ describe("certificateAuthenticator", () => {
     expect(result).toEqual({ outcome: "authenticated", user: { username: commonName, groups, extra } });
   });
 
+  it("takes one UID from the subject, and refuses two", () => {
+    const withUIDs = (...uids: string[]): unknown => {
+      const clientCertificate = { verified: true, commonName: "ann", organizations: [], raw: new Uint8Array(), uids };
+      return certificateAuthenticator.authenticate({ clientCertificate, headers }, signal);
+    };
+    expect(withUIDs("1")).toMatchObject({ user: { uid: "1" } });
+    expect(withUIDs("1", "2")).toMatchObject({ outcome: "invalid" });
+  });
+
   it("takes nobody from a certificate without a common name", () => {
     expect(certificateAuthenticator.authenticate(certificate("", ["system:masters"]) as never, signal)).toEqual({ outcome: "none" });
   });

@@ -3,6 +3,8 @@ import { createHash } from "node:crypto";
 import { type Clock, equalJSON, type Logger, type Random } from "@lenj/base";
 import { type Emulation, isGateOn } from "@lenj/component-base/emulation";
 import { namespacesHook, priorityClassesHook } from "../bootstrap/system-objects.js";
+import type { ConfigurationMetrics } from "../drivers/configuration-metrics.js";
+import type { Certificates } from "../drivers/files/certificates.js";
 import { readTextFile } from "../drivers/files/text-file.js";
 import { watchFile } from "../drivers/files/watched-file.js";
 import { fetchClaim, fetchIssuerKeys } from "../drivers/outbound/issuer-keys.js";
@@ -15,6 +17,7 @@ import { createAuthorizer } from "./authorization/authorizers.js";
 import { oidcAuthenticator } from "./oidc/authenticator.js";
 import { compileClaims } from "./oidc/claims.js";
 import { type AuthenticationRules, issuerOfFlags, parseAuthenticationConfiguration } from "./oidc/configuration.js";
+import type { FetchKeys } from "./oidc/verifier.js";
 import type { AuthenticationResult, Authenticator, AuthModule, ObjectReader, UserInfo, WellKnownDocument } from "./ports.js";
 import { rolesHook } from "./rbac/bootstrap.js";
 import { reviewHandlers } from "./reviews/handlers.js";
@@ -24,18 +27,23 @@ import { formatJWKS, readTokenKeys, type TokenKeys, type TokenSettings } from ".
 import { tokenRequestHandler } from "./service-accounts/token-requests.js";
 import { type ReviewWebhook, tokenWebhook } from "./webhooks/webhooks.js";
 
+const unknownAuthority: AuthenticationResult = { outcome: "invalid", message: "x509: certificate signed by unknown authority" };
+
 /** Names the user by the verified client certificate: CN is the user, O the groups. Source: x509 request authenticator. */
 export const certificateAuthenticator: Authenticator = {
   authenticate({ clientCertificate }) {
     if (clientCertificate === undefined) return { outcome: "none" };
-    if (!clientCertificate.verified) return { outcome: "invalid", message: "x509: certificate signed by unknown authority" };
-    const { commonName, organizations, raw } = clientCertificate;
+    if (!clientCertificate.verified) return unknownAuthority;
+    const { commonName, organizations, raw, uids = [] } = clientCertificate;
     // A certificate that names nobody is no identity; its bearer may have a token.
     if (commonName === "") return { outcome: "none" };
+    if (uids.length > 1 || uids[0] === "")
+      return { outcome: "invalid", message: "a certificate may have one UID, which must not be empty" };
     return {
       outcome: "authenticated",
       user: {
         username: commonName,
+        ...(uids.length > 0 && { uid: uids[0] }),
         groups: [...withAccountGroups(commonName, organizations), "system:authenticated"],
         extra: { "authentication.kubernetes.io/credential-id": [`X509SHA256=${createHash("sha256").update(raw).digest("hex")}`] },
       },
@@ -51,15 +59,18 @@ function withAccountGroups(username: string, organizations: readonly string[]): 
 
 export interface AuthDependencies {
   readonly options: APIServerOptions;
+  readonly certificates: Pick<Certificates, "clientCA" | "frontProxyCA">;
   readonly reader: ObjectReader;
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
+  readonly metrics: ConfigurationMetrics;
   readonly emulation?: Emulation;
 }
 
 /** Builds authentication and authorization from the flags. Reads key and token files; throws Error naming the file that is wrong. */
-export async function createAuth({ options, reader, clock, random, logger, emulation }: AuthDependencies): Promise<AuthModule> {
+export async function createAuth(dependencies: AuthDependencies): Promise<AuthModule> {
+  const { options, certificates, reader, clock, random, logger, metrics, emulation } = dependencies;
   const [issuer = "https://kubernetes.default.svc", ...formerIssuers] = options.serviceAccountIssuer;
   const audiences = options.apiAudiences.length > 0 ? options.apiAudiences : [issuer];
   const keys = readTokenKeys(
@@ -76,26 +87,28 @@ export async function createAuth({ options, reader, clock, random, logger, emula
   const legacyTokens = new LegacyTokenUse(reader, clock, logger);
   const serviceAccounts = new ServiceAccountAuthenticator(keys, settings, reader, clock, (secret) => legacyTokens.onUsed(secret));
   const staticTokens = parseStaticTokens(readTextFile(options.tokenAuthFile) ?? "", options.tokenAuthFile);
+  const fetchKeys: FetchKeys = (from) => fetchIssuerKeys(from, (text) => metrics.onKeysFetched(from.url, text));
   const readIssuers = (text: string | undefined): { rules: AuthenticationRules; current: Authenticator } => {
     const rules = readRules(options, text, settings.issuers);
-    return { rules, current: oidcAuthenticator(rules.issuers, { fetchKeys: fetchIssuerKeys, fetchClaim, clock }) };
+    return { rules, current: oidcAuthenticator(rules.issuers, { fetchKeys, fetchClaim, clock }) };
   };
-  let { rules, current } = readIssuers(readTextFile(options.authenticationConfig));
+  const configuration = readTextFile(options.authenticationConfig);
+  let { rules, current } = readIssuers(configuration);
   const identities: Authenticator = { authenticate: (credentials, signal) => current.authenticate(credentials, signal) };
   const reload = (text: string): void => {
     const next = readIssuers(text);
     if (!equalJSON(next.rules.anonymous, rules.anonymous)) throw new Error("anonymous: Forbidden: changed from initial configuration file");
     current = next.current;
+    metrics.keepIssuers(next.rules.issuers.map((each) => each.issuer.url));
   };
   const caller = new WebhookClient(reader);
   const webhook = async (file: string, version: string): Promise<ReviewWebhook | undefined> =>
     file === "" ? undefined : { target: await readTarget(file), version: version as "v1", caller, clock, logger };
   const tokens = await webhook(options.authenticationTokenWebhookConfigFile, options.authenticationTokenWebhookVersion);
-  const proxyAuthority = readTextFile(options.requestheaderClientCaFile);
   const proxies =
-    proxyAuthority &&
+    certificates.frontProxyCA() &&
     frontProxyAuthenticator({
-      authorities: proxyAuthority,
+      authorities: certificates.frontProxyCA,
       names: options.requestheaderAllowedNames,
       usernameHeaders: options.requestheaderUsernameHeaders,
       groupHeaders: options.requestheaderGroupHeaders,
@@ -103,14 +116,23 @@ export async function createAuth({ options, reader, clock, random, logger, emula
       extraHeaderPrefixes: options.requestheaderExtraHeadersPrefix,
       clock,
     });
+  const clients: Authenticator = {
+    authenticate: (credentials, signal) =>
+      credentials.clientCertificate?.verified === true && certificates.clientCA()?.haveIssued(credentials.clientCertificate) !== true
+        ? unknownAuthority
+        : certificateAuthenticator.authenticate(credentials, signal),
+  };
   const authenticator = firstOf([
     ...(proxies ? [proxies] : []),
-    ...[certificateAuthenticator, staticTokens, serviceAccounts, identities],
+    ...[clients, staticTokens, serviceAccounts, identities],
     ...(options.enableBootstrapTokenAuth ? [bootstrapTokenAuthenticator(reader, clock)] : []),
     ...(tokens === undefined ? [] : [tokenWebhook(tokens, { ttlMs: options.authenticationTokenWebhookCacheTtl, audiences })]),
   ]);
-  const { authorizer, hasRoles, close } = await createAuthorizer(options, { reader, caller, clock, logger });
-  const stopWatching = options.authenticationConfig === "" ? () => {} : watchFile(options.authenticationConfig, reload, logger);
+  const { authorizer, hasRoles, close } = await createAuthorizer(options, { reader, caller, clock, logger, metrics });
+  const stopWatching =
+    configuration === undefined
+      ? () => {}
+      : watchFile(options.authenticationConfig, reload, logger, metrics.reloadsOf("authentication", configuration));
   const reviews = reviewHandlers({ authenticator, serviceAccounts, authorizer, audiences, clock });
   reviews.set("/serviceaccounts/token", tokenRequestHandler(keys, settings, { reader, clock, random }));
   return {

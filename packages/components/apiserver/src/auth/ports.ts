@@ -11,11 +11,15 @@ export interface UserInfo {
 
 /** The certificate that the client presented on the connection. */
 export interface ClientCertificate {
-  /** True when TLS verified the chain against --client-ca-file; an unverified certificate proves nothing. */
+  /** True when TLS verified the chain against the CAs of the listener; an unverified certificate proves nothing. */
   readonly verified: boolean;
   readonly commonName: string;
   readonly organizations: readonly string[];
   readonly raw: Uint8Array;
+  /** The rest of its chain, nearest first. */
+  readonly issuers?: readonly Uint8Array[];
+  /** The subject's UID attributes. */
+  readonly uids?: readonly string[];
   /** In milliseconds since 1970. */
   readonly expiresMs?: number;
 }

@@ -1,10 +1,11 @@
 // One APIService for each group and version that this server has, as clients of kube-aggregator expect.
-// Source: k8s.io/kube-aggregator pkg/controllers/autoregister; priorities: pkg/controlplane/apiserver/aggregator.go, cmd/kube-apiserver.
+// Source: k8s.io/kube-aggregator pkg/controllers/autoregister.
 import { hasReason, semanticEqual } from "@lenj/apimachinery";
 import { type Clock, ignoring, type Logger, Notifier, pause, type TaskGroup, whenAborted } from "@lenj/base";
 import type { apiregistrationv1 } from "@lenj/proto/k8s";
 import type { KubeObject, ObjectReader, ObjectWriter, PostStartHook } from "../auth/ports.js";
 import type { DiscoveryGroup } from "../core/discovery.js";
+import { builtinPriorities, customPriorities, type Priorities } from "../core/group-priorities.js";
 import type { LiveResources } from "../resources/live-resources.js";
 
 type APIService = apiregistrationv1.APIService & KubeObject;
@@ -12,40 +13,6 @@ type APIService = apiregistrationv1.APIService & KubeObject;
 const resource = { group: "apiregistration.k8s.io", resource: "apiservices" } as const;
 const managedLabel = "kube-aggregator.kubernetes.io/automanaged";
 const managed = "onstart";
-
-/**
- * Groups with a higher number come first in the lists of clients. metrics.k8s.io is left out on purpose: its APIService belongs to whoever
- * installs metrics-server, and Helm refuses to install over an existing object. Without that APIService, this server serves the group.
- */
-const groupPriorities: Readonly<Record<string, number>> = {
-  "": 18_000,
-  apps: 17_800,
-  "events.k8s.io": 17_750,
-  "authentication.k8s.io": 17_700,
-  "authorization.k8s.io": 17_600,
-  autoscaling: 17_500,
-  batch: 17_400,
-  "certificates.k8s.io": 17_300,
-  "networking.k8s.io": 17_200,
-  policy: 17_100,
-  "rbac.authorization.k8s.io": 17_000,
-  "storage.k8s.io": 16_800,
-  "apiextensions.k8s.io": 16_700,
-  "admissionregistration.k8s.io": 16_700,
-  "scheduling.k8s.io": 16_600,
-  "coordination.k8s.io": 16_500,
-  "node.k8s.io": 16_300,
-  "discovery.k8s.io": 16_200,
-  "resource.k8s.io": 16_200,
-  "flowcontrol.apiserver.k8s.io": 16_100,
-};
-/** The only version of most groups has 15. */
-const versionPriorities: Readonly<Record<string, number>> = {
-  "/v1": 1,
-  "autoscaling/v2": 30,
-  "resource.k8s.io/v1": 21,
-  "flowcontrol.apiserver.k8s.io/v1": 21,
-};
 
 /** Makes what is missing, mends what differs and takes away what an older server left. */
 export function apiServicesHook(groups: () => readonly DiscoveryGroup[]): PostStartHook {
@@ -77,11 +44,10 @@ function isManaged({ metadata, spec }: APIService): boolean {
 }
 
 function apiServicesOf({ name: group, versions }: DiscoveryGroup): APIService[] {
-  const groupPriorityMinimum = groupPriorities[group];
-  if (groupPriorityMinimum === undefined) return [];
-  return versions.map(({ version }) =>
-    apiServiceOf({ group, version }, { groupPriorityMinimum, versionPriority: versionPriorities[`${group}/${version}`] ?? 15 }, managed),
-  );
+  return versions.flatMap(({ version }) => {
+    const priorities = builtinPriorities(group, version);
+    return priorities === undefined ? [] : apiServiceOf({ group, version }, priorities, managed);
+  });
 }
 
 interface FollowTools {
@@ -104,7 +70,7 @@ export function followDefinitions(tasks: TaskGroup, { live, reader, writer, cloc
     const custom = live.current.all.filter(({ declaration }) => declaration.definition !== undefined);
     const wanted = new Map(
       custom.map(({ declaration: { gvk } }) => {
-        const service = apiServiceOf(gvk, { groupPriorityMinimum: 1_000, versionPriority: 100 }, followed);
+        const service = apiServiceOf(gvk, customPriorities, followed);
         return [service.metadata?.name ?? "", service];
       }),
     );
@@ -134,11 +100,7 @@ export function followDefinitions(tasks: TaskGroup, { live, reader, writer, cloc
   });
 }
 
-function apiServiceOf(
-  { group, version }: { group: string; version: string },
-  priorities: { groupPriorityMinimum: number; versionPriority: number },
-  label: string,
-): APIService {
+function apiServiceOf({ group, version }: { group: string; version: string }, priorities: Priorities, label: string): APIService {
   return {
     apiVersion: "apiregistration.k8s.io/v1",
     kind: "APIService",

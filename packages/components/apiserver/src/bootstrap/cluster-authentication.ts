@@ -29,14 +29,14 @@ const namespace = "kube-system";
 const name = "extension-apiserver-authentication";
 const configMaps = { group: "", resource: "configmaps" } as const;
 
-export function clusterAuthenticationHook(authentication: ClusterAuthentication): PostStartHook {
+export function clusterAuthenticationHook(current: () => ClusterAuthentication): PostStartHook {
   return {
     name: "start-cluster-authentication-info-controller",
     isOptional: true,
-    repeatMs: 60_000,
+    repeatMs: 10_000,
     run: async ({ reader, writer, signal }) => {
-      const found = await reader.getFresh<ConfigMap>(configMaps, namespace, name, signal);
-      const data = mergedData(found?.data ?? {}, dataOf(authentication));
+      const found = reader.get<ConfigMap>(configMaps, namespace, name);
+      const data = mergedData(found?.data ?? {}, dataOf(current()));
       if (found === undefined) {
         await ensureNamespace(reader, writer, namespace, signal);
         const object: ConfigMap = { apiVersion: "v1", kind: "ConfigMap", metadata: { name, namespace }, data };

@@ -48,7 +48,7 @@ export function identityLeaseHook({ hostname, address, runID }: Identity, clock:
 }
 
 /** Base32 of half the hash of both names, each after its length in two bytes. */
-function leaseNameOf(hostname: string): string {
+export function leaseNameOf(hostname: string): string {
   const text = [hostname, component].map((part) => String.fromCharCode(0, part.length) + part).join("");
   const bits = [...createHash("sha256").update(text).digest().subarray(0, 16)].map((byte) => byte.toString(2).padStart(8, "0")).join("");
   const letters = `${bits}00`.replace(/.{5}/g, (five) => "abcdefghijklmnopqrstuvwxyz234567".charAt(Number.parseInt(five, 2)));

@@ -3,6 +3,7 @@
 
 import { compareKubeVersions, formatAPIVersion, type ResourceDeclaration, type Subresource, type Verb } from "@lenj/apimachinery";
 import { getOrInsert } from "@lenj/base";
+import { ownPriorities, type Priorities } from "./group-priorities.js";
 
 export interface DiscoveryGroup {
   /** Empty for the core group. */
@@ -31,21 +32,49 @@ export function groupDeclarations(declarations: readonly ResourceDeclaration[]):
   }));
 }
 
-/** The document at /api (core group only) or /apis (all others) in aggregated form. */
-export function aggregatedDiscovery(groups: readonly DiscoveryGroup[], version: "v2" | "v2beta1"): object {
-  return {
-    kind: "APIGroupDiscoveryList",
-    apiVersion: `apidiscovery.k8s.io/${version}`,
-    metadata: {},
-    items: groups.map((group) => ({
-      metadata: { name: group.name, creationTimestamp: null },
-      versions: group.versions.map((served) => ({
-        version: served.version,
-        resources: served.resources.map((declaration) => aggregatedResource(declaration)),
+/** One group and version in the aggregated form. */
+export interface ListedVersion extends Priorities {
+  readonly group: string;
+  readonly version: string;
+  readonly resources: readonly object[];
+  /** Stale: its extension server did not respond lately, so its resources are unknown. */
+  readonly freshness: "Current" | "Stale";
+}
+
+interface ListedGroup {
+  readonly metadata: { readonly name: string };
+  readonly versions: readonly { readonly version: string; readonly resources?: readonly object[] }[];
+}
+
+export interface AggregatedDiscovery {
+  readonly items: readonly ListedGroup[];
+}
+
+/** The document at /api or /apis, by priority. A version of an extension server replaces this server's own of the same name. */
+export function aggregatedDiscovery(groups: readonly DiscoveryGroup[], remote: readonly ListedVersion[] = []): AggregatedDiscovery {
+  const own = groups.flatMap(({ name: group, versions }) =>
+    versions.map(
+      ({ version, resources }): ListedVersion => ({
+        group,
+        version,
+        resources: resources.map(aggregatedResource),
         freshness: "Current",
-      })),
-    })),
-  };
+        ...ownPriorities(group, version, resources[0]?.definition !== undefined),
+      }),
+    ),
+  );
+  const listed = [...new Map([...own, ...remote].map((each) => [`${each.group}/${each.version}`, each])).values()];
+  listed.sort((a, b) => b.groupPriorityMinimum - a.groupPriorityMinimum || (a.group < b.group ? -1 : 1));
+  const byGroup = new Map<string, ListedVersion[]>();
+  for (const each of listed) getOrInsert(byGroup, each.group, () => []).push(each);
+  const items = [...byGroup].map(([name, versions]) => ({
+    metadata: { name, creationTimestamp: null },
+    versions: versions
+      .sort((a, b) => b.versionPriority - a.versionPriority || compareKubeVersions(a.version, b.version))
+      .map(({ version, resources, freshness }) => ({ version, ...(resources.length > 0 && { resources }), freshness })),
+  }));
+  const head = { kind: "APIGroupDiscoveryList", apiVersion: "apidiscovery.k8s.io/v2", metadata: {} };
+  return { ...head, items };
 }
 
 function aggregatedResource(declaration: ResourceDeclaration): object {
@@ -78,19 +107,10 @@ export function legacyAPIVersions(serverAddress: string): object {
   return { kind: "APIVersions", versions: ["v1"], serverAddressByClientCIDRs: [{ clientCIDR: "0.0.0.0/0", serverAddress }] };
 }
 
-/** GET /apis in legacy form. */
-export function legacyGroupList(groups: readonly DiscoveryGroup[]): object {
-  return { kind: "APIGroupList", apiVersion: "v1", groups: groups.map((group) => legacyGroup(group)) };
-}
-
-/** GET /apis/<group>. */
-export function legacyGroupDocument(group: DiscoveryGroup): object {
-  return { kind: "APIGroup", apiVersion: "v1", ...legacyGroup(group) };
-}
-
-function legacyGroup(group: DiscoveryGroup): object {
-  const versions = group.versions.map(({ version }) => ({ groupVersion: formatAPIVersion(group.name, version), version }));
-  return { name: group.name, versions, preferredVersion: versions[0] };
+/** An entry of /apis in legacy form, and GET /apis/<group>. */
+export function legacyGroup({ metadata: { name }, versions: listed }: ListedGroup): object {
+  const versions = listed.map(({ version }) => ({ groupVersion: formatAPIVersion(name, version), version }));
+  return { name, versions, preferredVersion: versions[0] };
 }
 
 /** GET /api/v1 and /apis/<group>/<version>. */

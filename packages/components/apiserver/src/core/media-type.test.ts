@@ -1,4 +1,4 @@
-import { bodyEncoding, negotiate, negotiateDiscovery } from "./media-type.js";
+import { bodyEncoding, negotiate, wantsAggregated } from "./media-type.js";
 
 const offer = { protobuf: true, transforms: true };
 
@@ -32,14 +32,14 @@ describe("negotiate()", () => {
   });
 });
 
-describe("negotiateDiscovery()", () => {
-  it("chooses the first aggregated version it knows, else the legacy form", () => {
+describe("wantsAggregated()", () => {
+  it("knows v2 alone", () => {
     const v2 = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
     const beta = "application/json;g=apidiscovery.k8s.io;v=v2beta1;as=APIGroupDiscoveryList";
-    expect(negotiateDiscovery(`${v2},${beta},application/json`)).toBe("v2");
-    expect(negotiateDiscovery(`${beta},application/json`)).toBe("v2beta1");
-    expect(negotiateDiscovery("application/json")).toBe("legacy");
-    expect(negotiateDiscovery(undefined)).toBe("legacy");
+    expect(wantsAggregated(`${beta},${v2},application/json`)).toBe(true);
+    expect(wantsAggregated(`${beta},application/json`)).toBe(false);
+    expect(wantsAggregated(`application/json,${v2}`)).toBe(false);
+    expect(wantsAggregated(undefined)).toBe(false);
   });
 });
 

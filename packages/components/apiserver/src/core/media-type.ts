@@ -123,16 +123,14 @@ export function mediaTypeOf(contentType: string | undefined): string {
   return (contentType ?? "").split(";")[0]?.trim().toLowerCase() ?? "";
 }
 
-/** Which discovery document a client wants: the aggregated form, newest first, or the legacy one. */
-export function negotiateDiscovery(accept: string | undefined): "v2" | "v2beta1" | "legacy" {
-  for (const range of parseAccept(accept ?? "")) {
-    if (range.type !== "application" || range.subtype !== "json") continue;
-    if (range.parameters.get("g") === "apidiscovery.k8s.io" && range.parameters.get("as") === "APIGroupDiscoveryList") {
-      const version = range.parameters.get("v");
-      if (version === "v2" || version === "v2beta1") return version;
-      continue;
-    }
-    if (range.parameters.size === 0) return "legacy";
+export const aggregatedType = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
+
+/** Whether a client prefers the aggregated form of discovery to the legacy one. */
+export function wantsAggregated(accept: string | undefined): boolean {
+  for (const { type, subtype, parameters } of parseAccept(accept ?? "")) {
+    if (type !== "application" || subtype !== "json") continue;
+    if (["g", "v", "as"].map((name) => parameters.get(name)).join() === "apidiscovery.k8s.io,v2,APIGroupDiscoveryList") return true;
+    if (parameters.size === 0) break;
   }
-  return "legacy";
+  return false;
 }

@@ -3,6 +3,8 @@
 import { TLSSocket } from "node:tls";
 import type { ClientCertificate } from "../auth/ports.js";
 
+/** Kubernetes' own attribute of a subject. */
+const uidAttribute = "1.3.6.1.4.1.57683.2";
 const known = new WeakMap<object, ClientCertificate | "none">();
 
 /** Undefined when it showed none, and for what is no TLS connection. */
@@ -16,12 +18,17 @@ export function certificateOf(socket: unknown): ClientCertificate | undefined {
 
 /** One that nobody vouches for does not count as none: its sender would be taken for anonymous. */
 function readCertificate(socket: TLSSocket): ClientCertificate | undefined {
-  const certificate = socket.getPeerCertificate();
+  const certificate = socket.getPeerCertificate(true);
   if (certificate?.raw === undefined) return undefined;
+  const chain = new Set([certificate]);
+  // A root is its own issuer.
+  for (const { issuerCertificate } of chain) if (issuerCertificate !== undefined) chain.add(issuerCertificate);
   return {
     verified: socket.authorized,
     ...namesOf(certificate.subject),
     raw: certificate.raw,
+    issuers: [...chain].slice(1).map(({ raw }) => raw),
+    uids: [(certificate.subject as unknown as Record<string, string | string[]> | undefined)?.[uidAttribute] ?? []].flat(),
     expiresMs: Date.parse(certificate.valid_to),
   };
 }

@@ -73,6 +73,10 @@ export interface RelayOptions {
   readonly signal: AbortSignal;
   /** Makes an error of an answer that tells one; without it such an answer is passed on like any other. */
   readonly refusal?: (code: number, body: string) => Error;
+  /** A redirect becomes 502: the client would follow it with its credentials. */
+  readonly refusesRedirects?: boolean;
+  /** Makes the error for a target that cannot be reached. Default: 503. */
+  readonly unreachable?: (target: RelayTarget, why: string) => Error;
   /** The answer is a page for people: its links have to lead through this server. The prefix they need. */
   readonly pagePrefix?: string;
   /** Headers of the client that do not travel, beside those of the hop. */

@@ -1,6 +1,6 @@
 // Subresources that other servers answer: logs, exec, attach and port-forward by kubelets; proxy by pods, services and nodes.
 // Source: pkg/registry/core/{pod,node,service}/rest.
-import { newBadRequest, newGenericServerResponse, newNotFound } from "@lenj/apimachinery";
+import { newBadRequest, newGenericServerResponse, newNotFound, newPlainError, queryBoolean } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { serveScriptedExec } from "#network";
 import type { ObjectReader } from "../auth/ports.js";
@@ -77,7 +77,11 @@ export function createProxies(reader: ObjectReader, kubelets: KubeletAccess, rel
                 retryAfterSeconds: 0,
                 unexpected: true,
               });
-        await relay.request(exchange, kubeletTarget(pod.spec.nodeName, path), { signal: call.signal, refusal });
+        const target = kubeletTarget(pod.spec.nodeName, path);
+        const isVerified = target.tls?.isVerified === true && !queryBoolean(exchange.query, "insecureSkipTLSVerifyBackend");
+        const unreachable = ({ host, port }: RelayTarget, why: string): Error =>
+          newPlainError(`Get "https://${host}:${port}${path}": ${why}`);
+        await relay.request(exchange, { ...target, tls: { ...target.tls, isVerified } }, { signal: call.signal, refusal, unreachable });
       },
     ],
     [

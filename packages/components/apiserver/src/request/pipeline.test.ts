@@ -231,6 +231,6 @@ describe.each(Object.entries(fronts))("a request over %s", (_, clientOf) => {
     await new Promise<void>((resolve) => setImmediate(resolve));
     test.clock.advance(60_000);
     const { code, object } = await waiting;
-    expect([code, object.message]).toEqual([504, "Timeout: request did not complete within the allotted timeout"]);
+    expect([code, object.message]).toEqual([504, expect.stringContaining("Timeout: request did not complete within the allotted timeout")]);
   });
 });

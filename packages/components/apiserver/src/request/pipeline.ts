@@ -27,8 +27,6 @@ export interface PipelineOptions {
   readonly allowAnonymous: boolean;
   /** The only ones that may be asked for without credentials; undefined: all. */
   readonly anonymousPaths?: readonly string[];
-  /** Paths that need no authorization; a trailing `*` stands for any rest. */
-  readonly alwaysAllowPaths: readonly string[];
   readonly requestTimeoutMs: number;
   readonly auditor: Auditor;
   readonly metrics: RequestMetrics;
@@ -132,7 +130,7 @@ export class Pipeline {
 
   /** Clients may want an answer sooner than the server has to give it. */
   #timeoutOf({ timeoutMs }: Arrival, limitMs: number): number {
-    if (timeoutMs !== undefined && Number.isNaN(timeoutMs)) throw newBadRequest("invalid timeout specified in the request URL");
+    if (typeof timeoutMs === "object") throw newBadRequest(`invalid timeout specified in the request URL - ${timeoutMs.message}`);
     return timeoutMs !== undefined && timeoutMs > 0 && timeoutMs < limitMs ? timeoutMs : limitMs;
   }
 
@@ -159,7 +157,6 @@ export class Pipeline {
   /** Throws StatusError Forbidden in upstream's words. */
   async #authorize(record: RequestRecord, signal: AbortSignal): Promise<void> {
     const { info } = record.arrival;
-    if (!info.isResourceRequest && this.options.alwaysAllowPaths.some((pattern) => matchesPath(pattern, info.path))) return;
     const attributes = record.attributesFor(record.actor);
     record.authorize = (verb) => this.#decide(record, { ...attributes, verb }, signal);
     await this.#decide(record, attributes, signal);
@@ -179,8 +176,4 @@ export class Pipeline {
     record.audit.annotate("authorization.k8s.io/reason", result.reason);
     if (!isAllowed) throw forbidden(attributes, result.reason);
   }
-}
-
-function matchesPath(pattern: string, path: string): boolean {
-  return pattern.endsWith("*") ? path.startsWith(pattern.slice(0, -1)) : path === pattern;
 }

@@ -23,8 +23,8 @@ export interface Arrival {
   readonly isUpgrade: boolean;
   /** For metrics: "All", or "". */
   readonly dryRun: string;
-  /** A deadline of the client's own; NaN for one that cannot be read. */
-  readonly timeoutMs?: number | undefined;
+  /** A deadline of the client's own; the Error for one that cannot be read. */
+  readonly timeoutMs?: number | Error | undefined;
   /** Aborted when the client went away. */
   readonly signal: AbortSignal;
   /** Aborts `signal` when the time of the request is over. Where it is absent, the pipeline has a signal of its own for that. */
@@ -52,6 +52,8 @@ export class RequestRecord {
   authorize: (verb: string) => Promise<void> = () => Promise.resolve();
   /** The server has what the request is addressed to. */
   hasEndpoint = false;
+  /** The endpoint is in a deprecated version. */
+  isDeprecated = false;
   /** Of the answer, once it has begun. */
   code: number | undefined;
   /** Time in queues and webhooks. */

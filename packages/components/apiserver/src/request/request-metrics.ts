@@ -50,6 +50,12 @@ export function createRequestMetrics(registry: Registry): RequestMetrics {
     labelNames: subjectLabels,
     registers: [registry],
   });
+  const deprecated = new Gauge({
+    name: "apiserver_requested_deprecated_apis",
+    help: "Deprecated APIs that have been requested.",
+    labelNames: ["group", "version", "resource", "subresource", "removed_release"],
+    registers: [registry],
+  });
   const inFlight = { mutating: 0, readOnly: 0 };
   new Gauge({
     name: "apiserver_current_inflight_requests",
@@ -74,6 +80,8 @@ export function createRequestMetrics(registry: Registry): RequestMetrics {
       total.inc({ ...labels, code: String(record.code ?? 0) });
       if (labels.verb !== "WATCH") duration.observe(labels, seconds);
       if (labels.verb !== "WATCH" && labels.dry_run === "") sliDuration.observe(subject, Math.max(0, seconds - record.waitedMs / 1_000));
+      const { group, version, resource, subresource } = subject;
+      if (record.isDeprecated && record.hasEndpoint) deprecated.set({ group, removed_release: "", resource, subresource, version }, 1);
       if (record.isTerminated) terminations.inc({ ...subject, code: String(record.code ?? 0) });
       const certificate = record.arrival.credentials.clientCertificate;
       if (certificate?.verified === true && certificate.expiresMs !== undefined)

@@ -2,9 +2,8 @@
 //
 // Owns:  nothing; a snapshot never changes. Another set of resources is another snapshot (see live-resources.ts).
 import { formatAPIVersion, type GroupVersionKind, newInternalError, type ResourceDeclaration, type Subresource } from "@lenj/apimachinery";
-import { getOrInsert } from "@lenj/base";
 import type { ObjectCodec } from "../core/codec.js";
-import { aggregatedDiscovery, type DiscoveryGroup, groupDeclarations } from "../core/discovery.js";
+import { type DiscoveryGroup, groupDeclarations } from "../core/discovery.js";
 import type { ResourceExtension } from "../handlers/extension.js";
 import type { ObjectStore } from "./object-store.js";
 import type { Convert } from "./version-form.js";
@@ -37,7 +36,6 @@ export class ServedResources {
   readonly #byKind = new Map<string, ServedResource>();
   readonly #byGroup: ReadonlyMap<string, DiscoveryGroup>;
   readonly #groupVersions = new Set<string>();
-  readonly #aggregated = new Map<string, object>();
 
   constructor(all: readonly ServedResource[]) {
     this.all = all;
@@ -72,16 +70,6 @@ export class ServedResources {
 
   group(name: string): DiscoveryGroup | undefined {
     return this.#byGroup.get(name);
-  }
-
-  aggregated(which: "core" | "named", version: "v2" | "v2beta1"): object {
-    const key = `${which}/${version}`;
-    return getOrInsert(this.#aggregated, key, () =>
-      aggregatedDiscovery(
-        this.groups.filter(({ name }) => (name === "") === (which === "core")),
-        version,
-      ),
-    );
   }
 }
 

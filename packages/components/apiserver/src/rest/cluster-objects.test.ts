@@ -87,7 +87,7 @@ it("leaves the APIService of metrics.k8s.io to metrics-server, also where an ear
 it("extension servers learn whom to believe, from every api-server", async () => {
   const pem = (text: string): string => `-----BEGIN CERTIFICATE-----\n${text}\n-----END CERTIFICATE-----\n`;
   for (const name of ["one", "two", "one"]) {
-    await clusterAuthenticationHook({ clientCA: pem(name), requestHeader: undefined }).run({
+    await clusterAuthenticationHook(() => ({ clientCA: pem(name), requestHeader: undefined })).run({
       reader: test.reader,
       writer: test.writer,
       signal,

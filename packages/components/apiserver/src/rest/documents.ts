@@ -1,16 +1,18 @@
 // Paths outside the resource API: discovery, OpenAPI, version, health, metrics.
 
+import { newNotAcceptable } from "@lenj/apimachinery";
 import { getOrInsert } from "@lenj/base";
 import { type Bytes, decodeUTF8, encodeUTF8 } from "@lenj/base/bytes";
 import { createHash } from "@lenj/base/hash";
 import type { HealthChecks, HealthEndpoint } from "@lenj/component-base";
 import type { Registry } from "prom-client";
-import { type RemoteVersion, withRemoteDocuments, withRemoteGroups, withRemoteVersions } from "../aggregation/remote-group.js";
+import { type RemoteVersion, withRemoteDocuments } from "../aggregation/remote-group.js";
 import type { WellKnownDocument } from "../auth/ports.js";
-import { legacyAPIVersions, legacyGroupDocument, legacyGroupList, legacyResourceList } from "../core/discovery.js";
-import { jsonObject, negotiate, negotiateDiscovery } from "../core/media-type.js";
+import { type AggregatedDiscovery, aggregatedDiscovery, legacyAPIVersions, legacyGroup, legacyResourceList } from "../core/discovery.js";
+import { acceptedMediaTypes, aggregatedType, jsonObject, negotiate, wantsAggregated } from "../core/media-type.js";
 import { type BuildFacts, versionDocument } from "../core/version.js";
 import type { ServedResources } from "../resources/served-resources.js";
+import type { APIServerSettings } from "../settings.js";
 import type { Exchange } from "./exchange.js";
 import type { NonResourceHandler } from "./front.js";
 import { type OpenAPISource, serveOpenAPI } from "./openapi-routes.js";
@@ -27,6 +29,7 @@ export interface DocumentOptions {
   /** host:port under which clients reach this server. */
   readonly serverAddress: () => string;
   readonly wellKnown: readonly WellKnownDocument[];
+  readonly pages: APIServerSettings["pages"];
 }
 
 export function createDocumentHandler(options: DocumentOptions): NonResourceHandler {
@@ -38,30 +41,30 @@ export function createDocumentHandler(options: DocumentOptions): NonResourceHand
     });
   };
 
-  // Documents with other servers in them, as long as neither side changes.
-  const merged = new WeakMap<object, { remote: readonly RemoteVersion[]; document: object }>();
-  const withRemote = (own: object): object => {
-    const remote = options.remote();
-    if (remote.length === 0) return own;
-    let known = merged.get(own);
-    if (known?.remote !== remote) merged.set(own, (known = { remote, document: withRemoteVersions(own, remote) }));
-    return known.document;
+  let last: { resources: ServedResources; remote: unknown; core: AggregatedDiscovery; named: AggregatedDiscovery } | undefined;
+  const discovery = (which: "core" | "named"): AggregatedDiscovery => {
+    const [resources, remote] = [options.resources(), options.remote()];
+    if (last?.resources !== resources || last.remote !== remote) {
+      const all = aggregatedDiscovery(resources.groups, remote);
+      const part = (isCore: boolean): AggregatedDiscovery => ({
+        ...all,
+        items: all.items.filter(({ metadata }) => !metadata.name === isCore),
+      });
+      last = { resources, remote, core: part(true), named: part(false) };
+    }
+    return last[which];
   };
 
   const serveDiscovery = async (exchange: Exchange, answer: Answer, which: "core" | "named"): Promise<void> => {
-    const wanted = negotiateDiscovery(exchange.header("accept"));
-    const resources = options.resources();
-    if (wanted === "legacy") {
+    if (!wantsAggregated(exchange.header("accept"))) {
       const document =
         which === "core"
           ? legacyAPIVersions(options.serverAddress())
-          : withRemoteGroups(legacyGroupList(resources.groups.filter(({ name }) => name !== "")), options.remote());
+          : { kind: "APIGroupList", apiVersion: "v1", groups: discovery(which).items.map(legacyGroup) };
       return sendDiscovery(answer, document, { vary: "Accept" });
     }
-    const { body, etag } = rendered(
-      which === "core" ? resources.aggregated(which, wanted) : withRemote(resources.aggregated(which, wanted)),
-    );
-    const headers = { "content-type": `application/json;g=apidiscovery.k8s.io;v=${wanted};as=APIGroupDiscoveryList`, etag, vary: "Accept" };
+    const { body, etag } = rendered(discovery(which));
+    const headers = { "content-type": aggregatedType, etag, vary: "Accept" };
     if (exchange.header("if-none-match") === etag) return exchange.send(304, headers, "");
     await sendBytes(answer, 200, jsonObject, [body], headers);
   };
@@ -82,31 +85,21 @@ export function createDocumentHandler(options: DocumentOptions): NonResourceHand
       return done(sendDocument(answer, 200, withRemoteDocuments(index, options.remote())));
     }
     if (path.startsWith("/openapi/")) return serveOpenAPI(exchange, answer, options.openapi);
+    const page = options.pages?.get(path);
+    if (page !== undefined) return done(page(answer));
     const wellKnown = options.wellKnown.find((document) => document.path === path);
     if (wellKnown !== undefined) {
       await exchange.send(200, { "content-type": wellKnown.contentType, "cache-control": "public, max-age=3600" }, await wellKnown.body());
       return true;
     }
-    if (path === "/") return done(sendDocument(answer, 200, { paths: rootPaths(options) }));
-    const remoteGroup = /^\/apis\/([^/]+)\/?$/.exec(path)?.[1];
-    if (options.remote().some(({ group }) => group === remoteGroup)) {
-      const all = withRemoteGroups(legacyGroupList(options.resources().groups), options.remote()) as { groups: { name: string }[] };
-      const group = all.groups.find(({ name }) => name === remoteGroup);
-      return done(sendDiscovery(answer, { kind: "APIGroup", apiVersion: "v1", ...group }));
-    }
-    return serveGroup(exchange, answer, options.resources());
+    if (path === "/") return done(sendDocument(answer, 200, { paths: rootPaths(options, discovery("named")) }));
+    const [root, name, version, ...rest] = path.split("/").filter((segment) => segment !== "");
+    if (root === "api" && name !== undefined && version === undefined) return serveResourceList(answer, options.resources(), "", name);
+    if (root !== "apis" || name === undefined || rest.length > 0) return false;
+    if (version !== undefined) return serveResourceList(answer, options.resources(), name, version);
+    const group = discovery("named").items.find(({ metadata }) => metadata.name === name);
+    return group !== undefined && done(sendDiscovery(answer, { kind: "APIGroup", apiVersion: "v1", ...legacyGroup(group) }));
   };
-}
-
-async function serveGroup(exchange: Exchange, answer: Answer, resources: ServedResources): Promise<boolean> {
-  const segments = exchange.path.split("/").filter((segment) => segment !== "");
-  if (segments[0] === "api" && segments.length === 2) return serveResourceList(answer, resources, "", segments[1] as string);
-  if (segments[0] !== "apis") return false;
-  const group = resources.group(segments[1] ?? "");
-  if (group === undefined || group.name === "") return false;
-  if (segments.length === 2) return done(sendDiscovery(answer, legacyGroupDocument(group)));
-  if (segments.length === 3) return serveResourceList(answer, resources, group.name, segments[2] as string);
-  return false;
 }
 
 async function serveResourceList(answer: Answer, resources: ServedResources, groupName: string, version: string): Promise<boolean> {
@@ -128,9 +121,10 @@ async function serveHealth(exchange: Exchange, health: HealthChecks): Promise<bo
   return true;
 }
 
-function rootPaths(options: DocumentOptions): string[] {
+function rootPaths(options: DocumentOptions, named: AggregatedDiscovery): string[] {
   const paths = [
     "/api",
+    "/api/v1",
     "/apis",
     "/healthz",
     "/livez",
@@ -140,12 +134,11 @@ function rootPaths(options: DocumentOptions): string[] {
     "/openapi/v3",
     "/readyz",
     "/version",
+    ...(options.pages?.keys() ?? []),
     ...options.wellKnown.map(({ path }) => path),
   ];
-  for (const group of options.resources().groups) {
-    if (group.name !== "") paths.push(`/apis/${group.name}`);
-    for (const { version } of group.versions) paths.push(group.name === "" ? `/api/${version}` : `/apis/${group.name}/${version}`);
-  }
+  for (const { metadata, versions } of named.items)
+    paths.push(`/apis/${metadata.name}`, ...versions.map(({ version }) => `/apis/${metadata.name}/${version}`));
   return paths.sort();
 }
 
@@ -155,6 +148,8 @@ async function done(work: Promise<void>): Promise<true> {
 }
 
 function sendDiscovery(answer: Answer, document: object, headers: Readonly<Record<string, string>> = {}): Promise<void> {
-  const form = negotiate(answer.exchange.header("accept"), { protobuf: false, transforms: false });
-  return sendDocument(answer, 200, document, form ?? jsonObject, headers);
+  const offer = { protobuf: true, transforms: false };
+  const form = negotiate(answer.exchange.header("accept"), offer);
+  if (form === undefined) throw newNotAcceptable(acceptedMediaTypes(offer));
+  return sendDocument(answer, 200, document, form.encoding === "protobuf" ? jsonObject : form, headers);
 }

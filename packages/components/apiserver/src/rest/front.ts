@@ -1,6 +1,5 @@
 // The REST front: reads requests off exchanges, and answers them by what the handlers return.
 
-import { attempt } from "@lenj/base";
 import { decodeBase64, decodeUTF8 } from "@lenj/base/bytes";
 import { parseDuration } from "@lenj/component-base";
 import type { Aggregator } from "../aggregation/aggregator.js";
@@ -66,7 +65,11 @@ export class RESTFront {
     try {
       if (error instanceof Overloaded)
         await sendText(exchange, status.code, `${status.message}\n`, { "retry-after": String(status.details?.retryAfterSeconds) });
-      else await sendStatus(answer, status);
+      else if (error instanceof DOMException && status.code === 504) {
+        // Upstream writes this one as text and without its kind, so client-go reports it in words of its own.
+        answer.audit.responseStatus(status);
+        await sendText(exchange, 504, `${JSON.stringify({ ...status, kind: undefined, apiVersion: undefined })}\n`);
+      } else await sendStatus(answer, status);
     } catch {
       // The connection broke while answering; nobody is left to be told.
     }
@@ -100,6 +103,7 @@ export class RESTFront {
     if (declaration.scope === "Cluster" && request.namespace !== "" && declaration.plural !== "namespaces") throw unknownPath();
     const name = request.parts[1] ?? "";
     const endpoint = endpointOf(resource, subresource);
+    record.isDeprecated = declaration.deprecationWarning !== undefined;
     checkRoute(request, exchange.method, endpoint);
     checkMediaTypes(request, exchange, endpoint);
     const call = callOf(record, { endpoint, namespace: request.namespace, name, signal });
@@ -127,10 +131,14 @@ function arrivalOf(exchange: Exchange): Arrival {
   };
 }
 
-function timeoutOf(query: URLSearchParams): number | undefined {
+function timeoutOf(query: URLSearchParams): number | Error | undefined {
   const text = query.get("timeout");
   if (!text) return undefined;
-  return attempt(() => parseDuration(text)) ?? Number.NaN;
+  try {
+    return parseDuration(text);
+  } catch (error) {
+    return error as Error;
+  }
 }
 
 /** What all answers carry is known for sure only when one begins. */

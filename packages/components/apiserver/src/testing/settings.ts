@@ -33,7 +33,6 @@ export function openSettings(storage: ObjectStorage): APIServerSettings {
     createAuth: () => Promise.resolve(openAuth),
     admission: { enabled: [], disabled: [], tolerationSeconds: { notReady: 300, unreachable: 300 } },
     allowAnonymous: false,
-    alwaysAllowPaths: [],
     maxRequestsInFlight: 0,
     maxMutatingRequestsInFlight: 0,
     requestTimeoutMs: 60_000,

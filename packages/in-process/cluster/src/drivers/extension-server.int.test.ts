@@ -51,6 +51,7 @@ describe("an extension server", () => {
     server = createServer(tls, (request, response) => {
       response.setHeader("content-type", "application/json");
       response.statusCode = isBroken ? 500 : 200;
+      if (request.url?.endsWith("/moved")) return void response.writeHead(302, { location: "/version" }).end();
       const asked = { user: request.headers["x-remote-user"], groups: request.headers["x-remote-group"] };
       const item = { kind: "Report", apiVersion: groupVersion, metadata: { name: "today", namespace: "default" }, asked };
       const list = { kind: "ReportList", apiVersion: groupVersion, metadata: {}, items: [item] };
@@ -110,6 +111,11 @@ describe("an extension server", () => {
     expect(await kubectl("get", "--raw", `/apis/${groupVersion}/namespaces/default/reports`)).toContain("today");
     for (const respond of held) respond();
     held = undefined;
+  }, 60_000);
+
+  it("cannot redirect a client", async () => {
+    await kubectl("wait", "--for=condition=Available", "apiservice/v1.weather.example.com", "--timeout=30s");
+    await expect(kubectl("get", "--raw", `/apis/${groupVersion}/moved`)).rejects.toThrow("attempted to redirect");
   }, 60_000);
 
   it("is discovered and asked in the name of the client, and said to be away when it fails", async () => {

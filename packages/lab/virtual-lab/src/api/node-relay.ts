@@ -23,9 +23,9 @@ export class NodeRelay implements Relay {
   readonly askKubelet: AskKubelet = async (name) =>
     this.#kubeletAt(this.nodes.supervisor.node(name).address).usageDocument() as Awaited<ReturnType<AskKubelet>>;
 
-  async request(exchange: Exchange, target: RelayTarget, { signal, refusal }: RelayOptions): Promise<void> {
+  async request(exchange: Exchange, target: RelayTarget, { signal, refusal, unreachable }: RelayOptions): Promise<void> {
     if (target.port !== kubeletPort) return await this.#proxy(exchange as FramedExchange, target, signal);
-    const response = await this.#kubeletAt(target.host).request(target.path, signal);
+    const response = await this.#kubeletAt(target.host, unreachable && ((why) => unreachable(target, why))).request(target.path, signal);
     if (refusal !== undefined && response.status >= 400) throw refusal(response.status, await readBody(response));
     const stream = exchange.startStream(response.status, response.headers);
     for await (const text of response.body) await stream.write(encodeUTF8(text));
@@ -76,10 +76,12 @@ export class NodeRelay implements Relay {
     if (this.host === undefined) throw newBadRequest("the observer is read-only");
   }
 
-  #kubeletAt(address: string): VirtualNode {
+  #kubeletAt(address: string, failure?: (why: string) => Error): VirtualNode {
     const { supervisor, byName } = this.nodes;
-    const unreachable = (reason: string): Error =>
-      newServiceUnavailable(`error trying to reach service: dial tcp ${address}:${kubeletPort}: ${reason}`);
+    const unreachable = (reason: string): Error => {
+      const why = `dial tcp ${address}:${kubeletPort}: ${reason}`;
+      return failure?.(why) ?? newServiceUnavailable(`error trying to reach service: ${why}`);
+    };
     const name = supervisor.hostAt(address) ?? "";
     const node = byName.get(name);
     if (node === undefined || !supervisor.isPoweredOn(name)) throw unreachable("connect: no route to host");

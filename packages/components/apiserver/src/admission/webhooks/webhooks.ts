@@ -3,7 +3,7 @@
 // Owns:  what is compiled for each configuration.
 // W1. A webhook that cannot be asked says no, unless its failurePolicy is Ignore. A webhook that was asked and says no is always heard.
 // W2. Dry runs reach only webhooks that promise to have no side effects then; else the dry run fails.
-import { generateUID, newBadRequest, newForbidden, newInternalError, type StatusError } from "@lenj/apimachinery";
+import { generateUID, isStatusError, newBadRequest, newForbidden, newInternalError, type StatusError } from "@lenj/apimachinery";
 import type { admissionregistrationv1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../../auth/ports.js";
 import { deadlineMsOf } from "../../request/webhook-time.js";
@@ -14,7 +14,7 @@ import { type MatchConstraints, Matcher, type Target } from "../matching/matcher
 import { isExemptFromWebhooks } from "../matching/rules.js";
 import { type VersionedObjects, versionedObjects } from "../matching/versioned.js";
 import type { WebhookUsers } from "../optional/rules.js";
-import type { AdmissionAttributes, AdmissionDependencies, AdmissionTools } from "../ports.js";
+import type { AdmissionAttributes, AdmissionDependencies, AdmissionOperation, AdmissionTools } from "../ports.js";
 import { checkTypes, decodePatch, makeReview, type ReviewResponse, readResponse, rejection } from "./review.js";
 
 type Webhook = admissionregistrationv1.ValidatingWebhook & admissionregistrationv1.MutatingWebhook;
@@ -37,11 +37,26 @@ export interface Invocation extends ConfiguredWebhook {
 
 export type Outcome = { readonly patch: readonly object[] } | { readonly failure: Error };
 
+/** One finished call of an admission webhook. */
+export interface WebhookCall {
+  readonly name: string;
+  readonly type: "admit" | "validating";
+  readonly operation: AdmissionOperation;
+  /** `ignored` is a failure under the failurePolicy Ignore. */
+  readonly result: "allowed" | "denied" | "failed" | "ignored";
+  readonly code: number;
+  readonly seconds: number;
+}
+
+export interface WebhookObserver {
+  readonly onWebhookCall?: (call: WebhookCall) => void;
+}
+
 const defaultTimeoutSeconds = 10;
 
 export class Webhooks {
   readonly #resource: "mutatingwebhookconfigurations" | "validatingwebhookconfigurations";
-  readonly #tools: AdmissionDependencies & AdmissionTools;
+  readonly #tools: AdmissionDependencies & AdmissionTools & WebhookObserver;
   readonly #matcher: Matcher;
   readonly #users: WebhookUsers | undefined;
   readonly #compiled = new WeakMap<Configuration, readonly Omit<ConfiguredWebhook, "index">[]>();
@@ -74,32 +89,48 @@ export class Webhooks {
     const { name = "", sideEffects, timeoutSeconds = defaultTimeoutSeconds, clientConfig = {}, admissionReviewVersions } = webhook;
     if (write.dryRun && sideEffects !== "None" && sideEffects !== "NoneOnDryRun")
       throw newBadRequest(`admission webhook ${JSON.stringify(name)} does not support dry run`);
-    const fail = (why: string): Outcome => ({ failure: new Error(`failed calling webhook ${JSON.stringify(name)}: ${why}`) });
+    const { clock, onWebhookCall } = this.#tools;
+    const startMs = clock.monotonicMs();
+    const isMutating = this.#resource === "mutatingwebhookconfigurations";
+    const count = (result: WebhookCall["result"], code: number): void => {
+      const seconds = (clock.monotonicMs() - startMs) / 1_000;
+      onWebhookCall?.({ name, type: isMutating ? "admit" : "validating", operation: write.operation, result, code, seconds });
+    };
+    const fail = (why: string, code = 503): Outcome => {
+      count(webhook.failurePolicy === "Ignore" ? "ignored" : "failed", code);
+      return { failure: new Error(`failed calling webhook ${JSON.stringify(name)}: ${why}`) };
+    };
     const review = makeReview(admissionReviewVersions, generateUID(this.#tools.random), { write, target, objects });
     if (review === undefined)
-      return fail("could not create admission objects: webhook does not accept known AdmissionReview versions (v1, v1beta1)");
+      return fail("could not create admission objects: webhook does not accept known AdmissionReview versions (v1, v1beta1)", 400);
     let answer: unknown;
     try {
       const timeoutMs = timeoutSeconds * 1_000;
-      const leftSeconds = Math.ceil((deadlineMsOf(write.signal) - this.#tools.clock.monotonicMs()) / 1_000);
+      const leftSeconds = Math.ceil((deadlineMsOf(write.signal) - startMs) / 1_000);
       const config = { ...withTimeout(clientConfig, Math.min(timeoutSeconds, leftSeconds)), ...credentialsFor(clientConfig, this.#users) };
       answer = await this.#tools.webhooks.call(config, review, { timeoutMs, signal: write.signal });
       checkTypes(answer);
     } catch (error) {
       write.signal.throwIfAborted();
-      return fail(`failed to call webhook: ${(error as Error).message}`);
+      return fail(`failed to call webhook: ${(error as Error).message}`, isStatusError(error) ? error.status.code : 503);
     }
     let response: ReviewResponse;
     try {
-      response = readResponse(answer, review, this.#resource === "mutatingwebhookconfigurations");
+      response = readResponse(answer, review, isMutating);
     } catch (error) {
       return fail(`received invalid webhook response: ${(error as Error).message}`);
     }
     for (const [key, value] of Object.entries(response.auditAnnotations)) write.addAuditAnnotation(`${name}/${key}`, value);
     for (const text of response.warnings) write.addWarning(text);
-    if (!response.allowed) throw rejection(name, response.status);
+    if (!response.allowed) {
+      const refusal = rejection(name, response.status);
+      count("denied", refusal.status.code);
+      throw refusal;
+    }
     try {
-      return { patch: decodePatch(response) };
+      const patch = decodePatch(response);
+      count("allowed", 200);
+      return { patch };
     } catch (error) {
       return fail((error as Error).message);
     }

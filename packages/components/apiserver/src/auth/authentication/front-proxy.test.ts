@@ -2,6 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { ManualClock } from "@lenj/base/testing";
 import { createAuthority, issueCertificate } from "@lenj/component-base/pki";
 import type { AuthenticationResult, ClientCertificate } from "../ports.js";
+import { Authorities } from "./authorities.js";
 import { frontProxyAuthenticator } from "./front-proxy.js";
 
 const signal = new AbortController().signal;
@@ -19,7 +20,7 @@ describe("frontProxyAuthenticator()", () => {
   beforeAll(async () => {
     const [front, other] = await Promise.all(["front", "other"].map((commonName) => createAuthority({ commonName, validDays: 1, nowMs })));
     const authenticator = frontProxyAuthenticator({
-      authorities: front?.cert ?? "",
+      authorities: () => new Authorities(front?.cert ?? ""),
       names: ["proxy"],
       usernameHeaders: ["X-Remote-User"],
       groupHeaders: ["X-Remote-Group"],

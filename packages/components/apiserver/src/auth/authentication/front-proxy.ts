@@ -6,10 +6,11 @@ import { X509Certificate } from "node:crypto";
 import type { Clock } from "@lenj/base";
 import { percentDecode } from "../../core/request-info.js";
 import type { Authenticator, ClientCertificate, RequestHeaders } from "../ports.js";
+import type { Authorities } from "./authorities.js";
 
 export interface FrontProxyOptions {
-  /** PEM, one or more. */
-  readonly authorities: string;
+  /** The current ones. */
+  readonly authorities: () => Authorities | undefined;
   /** Common names; empty: any. */
   readonly names: readonly string[];
   readonly usernameHeaders: readonly string[];
@@ -22,15 +23,11 @@ export interface FrontProxyOptions {
 const clientUsage = "1.3.6.1.5.5.7.3.2";
 
 export function frontProxyAuthenticator(options: FrontProxyOptions): Authenticator {
-  const authorities = (options.authorities.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map(
-    (pem) => new X509Certificate(pem),
-  );
-  if (authorities.length === 0) throw new Error("Cannot read the front proxy CA: there is no certificate in its file");
   return {
     authenticate: ({ clientCertificate, headers }) => {
       const [username] = valuesOf(headers, options.usernameHeaders);
       if (username === undefined || clientCertificate === undefined) return { outcome: "none" };
-      if (!isProxy(clientCertificate, authorities, options)) return { outcome: "none" };
+      if (!isProxy(clientCertificate, options)) return { outcome: "none" };
       const [uid] = valuesOf(headers, options.uidHeaders);
       const extra = extraOf(headers, options.extraHeaderPrefixes);
       return {
@@ -46,7 +43,8 @@ export function frontProxyAuthenticator(options: FrontProxyOptions): Authenticat
   };
 }
 
-function isProxy({ raw, commonName }: ClientCertificate, authorities: readonly X509Certificate[], options: FrontProxyOptions): boolean {
+function isProxy(certificate: ClientCertificate, options: FrontProxyOptions): boolean {
+  const { raw, commonName } = certificate;
   if (options.names.length > 0 && !options.names.includes(commonName)) return false;
   const shown = new X509Certificate(raw);
   const nowMs = options.clock.wallMs();
@@ -54,7 +52,7 @@ function isProxy({ raw, commonName }: ClientCertificate, authorities: readonly X
     Date.parse(shown.validFrom) <= nowMs &&
     nowMs <= Date.parse(shown.validTo) &&
     (shown.keyUsage === undefined || shown.keyUsage.includes(clientUsage)) &&
-    authorities.some((authority) => shown.checkIssued(authority) && shown.verify(authority.publicKey))
+    options.authorities()?.haveIssued(certificate) === true
   );
 }
 

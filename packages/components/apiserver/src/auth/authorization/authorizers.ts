@@ -6,6 +6,7 @@
 import type { Clock, Logger } from "@lenj/base";
 import { getOrInsert } from "@lenj/base";
 import type { WebhookCaller } from "../../core/webhook.js";
+import type { ConfigurationMetrics } from "../../drivers/configuration-metrics.js";
 import { readTextFile } from "../../drivers/files/text-file.js";
 import { watchFile } from "../../drivers/files/watched-file.js";
 import { readTarget } from "../../drivers/outbound/webhook-target.js";
@@ -23,6 +24,7 @@ export interface AuthorizerTools {
   readonly caller: WebhookCaller;
   readonly clock: Clock;
   readonly logger: Logger;
+  readonly metrics?: ConfigurationMetrics;
 }
 
 type AuthorizerOptions = Pick<
@@ -52,19 +54,11 @@ export async function createAuthorizer(options: AuthorizerOptions, tools: Author
   const policies = readTextFile(options.authorizationPolicyFile);
   if (policies !== undefined) builtin.set("ABAC", { ...abacAuthorizer(policies), close: () => {} });
   let links = await linksOf(entries, builtin, tools);
+  const reload = async (changed: string): Promise<void> => {
+    links = await linksOf(readConfiguration(changed, file), builtin, tools);
+  };
   const stopWatching =
-    text === undefined
-      ? () => {}
-      : watchFile(
-          file,
-          (changed) => {
-            void linksOf(readConfiguration(changed, file), builtin, tools).then(
-              (next) => (links = next),
-              (error: unknown) => tools.logger.error("Cannot use the changed configuration, keeping the previous one", { file, error }),
-            );
-          },
-          tools.logger,
-        );
+    text === undefined ? () => {} : watchFile(file, reload, tools.logger, tools.metrics?.reloadsOf("authorization", text));
   return {
     authorizer: unionOf(() => links),
     hasRoles: entries.some(({ type }) => type === "RBAC"),

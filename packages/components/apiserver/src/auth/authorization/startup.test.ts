@@ -38,3 +38,11 @@ it("delays no health check, no decided request and nothing after the start", asy
   authorizer.onStarted();
   expect(await decide()).toBe("noOpinion");
 });
+
+it("leaves health checks to the roles once they are read", async () => {
+  const { authorizer } = starting();
+  const check = { isResourceRequest: false, path: "/readyz" } as AuthorizerAttributes;
+  expect((await authorizer.authorize(check, new AbortController().signal)).decision).toBe("allow");
+  authorizer.onStarted();
+  expect((await authorizer.authorize(check, new AbortController().signal)).decision).toBe("noOpinion");
+});

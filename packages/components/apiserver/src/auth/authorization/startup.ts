@@ -5,7 +5,12 @@ import type { AuthorizationResult, Authorizer, AuthorizerAttributes } from "../p
 /** After this time, a request is decided on the roles that the server has. */
 const waitMsMax = 5_000;
 
-/** Between `onStarting` and `onStarted`, a resource request that no authorizer decides waits, and is then decided again. */
+const healthPaths = ["/healthz", "/livez", "/readyz"];
+
+/**
+ * Between `onStarting` and `onStarted`, a resource request that no authorizer decides waits, and is then decided again. A health check
+ * is allowed, as the role system:public-info-viewer will allow it.
+ */
 export class StartupAuthorizer implements Authorizer {
   readonly #waiting = new Set<() => void>();
   #isStarting = false;
@@ -26,9 +31,10 @@ export class StartupAuthorizer implements Authorizer {
 
   authorize(attributes: AuthorizerAttributes, signal: AbortSignal): AuthorizationResult | Promise<AuthorizationResult> {
     const result = this.authorizer.authorize(attributes, signal);
-    if (!this.#isStarting || !attributes.isResourceRequest) return result;
+    if (!this.#isStarting || !(attributes.isResourceRequest || healthPaths.includes(attributes.path))) return result;
     return Promise.resolve(result).then(async (early) => {
       if (early.decision !== "noOpinion") return early;
+      if (!attributes.isResourceRequest) return { decision: "allow", reason: "" };
       if (this.#isStarting) await this.#wait();
       return this.authorizer.authorize(attributes, signal);
     });

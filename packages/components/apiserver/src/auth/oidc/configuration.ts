@@ -104,6 +104,8 @@ function* problemsOf(settings: JWTIssuer, ownIssuers: readonly string[]): Genera
   const invalid = (path: string, value: unknown, why: string): string => `${path}: Invalid value: ${JSON.stringify(value)}: ${why}`;
   if (ownIssuers.includes(url)) yield invalid("issuer.url", url, `URL must not overlap with disallowed issuers: [${ownIssuers.join(" ")}]`);
   if (/[?#@]/.test(url)) yield invalid("issuer.url", url, "URL must not contain a query, a fragment, a username or password");
+  if ("egressSelectorType" in issuer && issuer.egressSelectorType)
+    yield invalid("issuer.egressSelectorType", issuer.egressSelectorType, "Lenj has no egress selector; remove the field");
   if (issuer.discoveryURL === url) yield invalid("issuer.discoveryURL", url, "discoveryURL must be different from URL");
   if (audienceMatchPolicy !== "MatchAny" && (audiences.length > 1 || audienceMatchPolicy !== ""))
     yield invalid("issuer.audienceMatchPolicy", audienceMatchPolicy, "audienceMatchPolicy must be MatchAny for multiple audiences");

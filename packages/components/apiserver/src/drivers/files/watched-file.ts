@@ -1,24 +1,28 @@
 // A configuration file that may change while the process runs.
 import { statSync } from "node:fs";
 import { attempt, type Logger } from "@lenj/base";
+import type { ReportLoad } from "../configuration-metrics.js";
 import { readTextFile } from "./text-file.js";
 
-const lookEveryMs = 5_000;
+export const checkEveryMs = 2_000;
 
 /** Calls `apply` with the file's text each time it changed. What cannot be read or applied is told, and the former stays in force. */
-export function watchFile(file: string, apply: (text: string) => void, logger: Logger): () => void {
+export function watchFile(file: string, apply: (text: string) => unknown, logger: Logger, report?: ReportLoad): () => void {
   let seen = fingerprint(file);
-  const timer = setInterval(() => {
+  const timer = setInterval(async () => {
     const now = fingerprint(file);
     if (now === seen) return;
     seen = now;
     try {
-      apply(readTextFile(file) ?? "");
+      const text = readTextFile(file) ?? "";
+      await apply(text);
+      report?.(text);
       logger.info("Reloaded the configuration", { file });
     } catch (error) {
+      report?.(undefined);
       logger.error("Cannot use the changed configuration, keeping the previous one", { file, error });
     }
-  }, lookEveryMs);
+  }, checkEveryMs);
   timer.unref();
   return () => clearInterval(timer);
 }

@@ -15,7 +15,7 @@ import { isReadablePage, withRewrittenLinks } from "../../proxy/page-links.js";
 import { rewriteLink } from "../../proxy/proxied-path.js";
 import { forwardedHeaders, hopHeaders, type RelayOptions, type RelayTarget } from "../../proxy/relay.js";
 import type { Exchange, UpgradeRequest } from "../../rest/exchange.js";
-import { checkAlternativeNames } from "../outbound/server-identity.js";
+import { checkAlternativeNames, describeConnectionError } from "../outbound/server-identity.js";
 
 /** A request whose answer is passed on as it comes, each piece at once. */
 export async function relayRequest(exchange: Exchange, target: RelayTarget, options: RelayOptions): Promise<void> {
@@ -29,7 +29,11 @@ export async function relayRequest(exchange: Exchange, target: RelayTarget, opti
   }
   const request = open(target, { method: exchange.method, headers: sent, signal });
   exchange.bodyStream().pipe(request);
-  const response = await answered(request, target);
+  const response = await answered(request, target, options.unreachable);
+  if (options.refusesRedirects === true && response.headers.location && String(response.statusCode).startsWith("3")) {
+    request.destroy();
+    return exchange.send(502, {}, "the backend attempted to redirect this request, which is not permitted");
+  }
   if (refusal !== undefined && (response.statusCode ?? 500) >= 400) throw refusal(response.statusCode ?? 500, await readText(response));
   const headers: Record<string, string> = {};
   for (const [name, value] of Object.entries(response.headers)) {
@@ -84,7 +88,7 @@ export async function relayUpgrade(client: UpgradeRequest, target: RelayTarget, 
   try {
     await relayConnection(client, request);
   } catch (error) {
-    throw unreachable(target, error as Error);
+    throw unavailable(target, describeConnectionError(error as Error));
   }
 }
 
@@ -123,19 +127,20 @@ function open(
     // Reported to whoever awaits the answer.
   });
   const onConnect = (): void => clearTimeout(timer);
-  const timer = setTimeout(() => request.destroy(new Error("i/o timeout")), target.connectTimeoutMs);
+  const timer = setTimeout(
+    () => request.destroy(new Error(`dial tcp ${target.host}:${target.port}: i/o timeout`)),
+    target.connectTimeoutMs,
+  );
   request.once("socket", (socket) => socket.once(target.scheme === "http" ? "connect" : "secureConnect", onConnect));
   request.once("close", onConnect);
   return request;
 }
 
-function answered(request: ClientRequest, target: RelayTarget): Promise<IncomingMessage> {
+function answered(request: ClientRequest, target: RelayTarget, unreachable = unavailable): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     request.once("response", resolve);
-    request.once("error", (error: Error) => reject(unreachable(target, error)));
+    request.once("error", (error: Error) => reject(unreachable(target, describeConnectionError(error))));
   });
 }
 
-function unreachable({ host, port }: RelayTarget, error: Error): Error {
-  return newServiceUnavailable(`error trying to reach service: dial tcp ${host}:${port}: ${error.message}`);
-}
+const unavailable = (_target: RelayTarget, why: string): Error => newServiceUnavailable(`error trying to reach service: ${why}`);

@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { createServer as createHTTP1Server, type Server as HTTP1Server, type IncomingMessage } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import type { Duplex } from "node:stream";
-import type { SecureContextOptions } from "node:tls";
+import { createSecureContext, type SecureContext, type SecureContextOptions } from "node:tls";
 import { closerOf, closingOnTimeout, serverTimeouts, startTimeouts } from "@lenj/base";
 import { TLSServer } from "@lenj/grpc";
 import type { Exchange } from "../../rest/exchange.js";
@@ -19,10 +19,21 @@ const keepAliveMs = 15_000;
 /** HTTP/1.1 between two requests. Longer than clients keep a connection for their next one. */
 const idleMsMax = 120_000;
 
+export interface NamedCertificate {
+  readonly cert: string;
+  readonly key: string;
+  /** DNS names, whose first label may be `*`. */
+  readonly names: readonly string[];
+}
+
 export interface ServerTLS {
   readonly cert: string;
   readonly key: string;
   readonly clientCA: string | undefined;
+  /** Some clients send a certificate only if the server names its CA. */
+  readonly frontProxyCA?: string | undefined;
+  /** Chosen by SNI. The first that has the name wins. */
+  readonly named?: readonly NamedCertificate[];
   /** Default: TLSv1.2. */
   readonly minVersion?: "TLSv1.2" | "TLSv1.3";
   /** IANA names, for TLS 1.2. Default: those of Node.js. */
@@ -46,6 +57,7 @@ export class HTTPServer {
   readonly #http1: HTTP1Server;
   readonly #http2: HTTP2Server;
   readonly #closeSockets: () => Promise<void>;
+  #named: ReadonlyMap<string, SecureContext>;
   #isStopping = false;
   #closed: Promise<void> | undefined;
 
@@ -62,10 +74,15 @@ export class HTTPServer {
     );
     closingOnTimeout(this.#http1).on("upgrade", onUpgrade);
     this.#http1.setTimeout(0);
+    this.#named = namedContextsOf(tls);
     this.#server = new TLSServer({
       ...contextOf(tls),
       ALPNProtocols: ["h2", "http/1.1"],
-      ...(tls.clientCA !== undefined && { requestCert: true, rejectUnauthorized: false }),
+      ...((tls.clientCA ?? tls.frontProxyCA) !== undefined && { requestCert: true, rejectUnauthorized: false }),
+      ...(this.#named.size > 0 && {
+        SNICallback: (name, done) =>
+          done(null, this.#named.get(name.toLowerCase()) ?? this.#named.get(name.toLowerCase().replace(/^[^.]*/, "*"))),
+      }),
     });
     this.#closeSockets = closerOf(this.#server);
     this.#server.on("connection", (socket: Socket) => socket.setNoDelay(true).setKeepAlive(true, keepAliveMs));
@@ -91,6 +108,7 @@ export class HTTPServer {
   /** New connections use this from now on. */
   replaceCertificate(tls: ServerTLS): void {
     this.#server.setSecureContext(contextOf(tls));
+    this.#named = namedContextsOf(tls);
   }
 
   /** Stops accepting, and has clients look for another connection; requests in work may finish. */
@@ -113,13 +131,22 @@ export class HTTPServer {
   }
 }
 
-function contextOf({ cert, key, clientCA, minVersion = "TLSv1.2", cipherSuites = [] }: ServerTLS): SecureContextOptions {
+function namedContextsOf(tls: ServerTLS): Map<string, SecureContext> {
+  const entries = (tls.named ?? []).flatMap(({ cert, key, names }) => {
+    const context = createSecureContext(contextOf({ ...tls, cert, key }));
+    return names.map((name) => [name.toLowerCase(), context] as const);
+  });
+  return new Map(entries.reverse());
+}
+
+function contextOf({ cert, key, clientCA, frontProxyCA, minVersion = "TLSv1.2", cipherSuites = [] }: ServerTLS): SecureContextOptions {
   // As in Go, the suites of TLS 1.3 cannot be chosen.
   const ciphers = cipherSuites
     .filter((name) => name.includes("_WITH_"))
     .map(openSSLName)
     .join(":");
-  return { cert, key, minVersion, ...(clientCA !== undefined && { ca: clientCA }), ...(ciphers !== "" && { ciphers }) };
+  const ca = [clientCA, frontProxyCA].filter((pem) => pem !== undefined);
+  return { cert, key, minVersion, ...(ca.length > 0 && { ca }), ...(ciphers !== "" && { ciphers }) };
 }
 
 /** TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256 is ECDHE-RSA-AES128-GCM-SHA256. */

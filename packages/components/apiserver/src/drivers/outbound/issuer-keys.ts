@@ -9,7 +9,11 @@ import type { FetchKeys } from "../../auth/oidc/verifier.js";
 const timeoutMs = 10_000;
 const answerBytesMax = 1_048_576;
 
-export const fetchIssuerKeys: FetchKeys = async ({ url, discoveryURL, certificateAuthority }) => {
+/** `report` is given the text of the key set, or undefined if that cannot be fetched. */
+export async function fetchIssuerKeys(
+  { url, discoveryURL, certificateAuthority }: Parameters<FetchKeys>[0],
+  report?: (keys: string | undefined) => void,
+): ReturnType<FetchKeys> {
   const where = discoveryURL ?? `${url.replace(/\/$/, "")}/.well-known/openid-configuration`;
   const { issuer, jwks_uri: keys } = (await getJSON(where, certificateAuthority)) as { issuer?: string; jwks_uri?: string };
   if (issuer !== url)
@@ -17,16 +21,20 @@ export const fetchIssuerKeys: FetchKeys = async ({ url, discoveryURL, certificat
       `issuer did not match the issuer returned by provider, expected ${JSON.stringify(url)} got ${JSON.stringify(issuer ?? "")}`,
     );
   if (keys === undefined) throw new Error(`${where} names no jwks_uri`);
-  return (await getJSON(keys, certificateAuthority)) as Awaited<ReturnType<FetchKeys>>;
-};
+  return (await getJSON(keys, certificateAuthority, report)) as Awaited<ReturnType<FetchKeys>>;
+}
 
 export const fetchClaim: FetchClaim = async (endpoint, { accessToken, certificateAuthority }) => {
   const authorization = accessToken === undefined ? {} : { authorization: `Bearer ${accessToken}` };
   return (await getText(endpoint, certificateAuthority, authorization)).trim();
 };
 
-async function getJSON(url: string, ca: string | undefined): Promise<unknown> {
-  const text = await getText(url, ca, { accept: "application/json" });
+async function getJSON(url: string, ca: string | undefined, report?: (text: string | undefined) => void): Promise<unknown> {
+  const text = await getText(url, ca, { accept: "application/json" }).catch((error: unknown) => {
+    report?.(undefined);
+    throw error;
+  });
+  report?.(text);
   try {
     return JSON.parse(text);
   } catch (error) {
