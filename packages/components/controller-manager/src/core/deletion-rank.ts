@@ -39,8 +39,12 @@ export function compareByProgress(a: corev1.Pod, b: corev1.Pod): number {
  * A ReplicaSet's order: as a Job's, but cheap and crowded pods go before lately ready ones.
  * Ages are compared by power of two, so that pods of about one age are chosen by uid rather than by a second's difference.
  */
-export function compareForDeletion(relatedPodsByNode: ReadonlyMap<string, number>, nowMs: number): Comparison {
-  const first: readonly Rank[] = [...stages, deletionCost, (pod) => -(relatedPodsByNode.get(pod.spec?.nodeName ?? "") ?? 0)];
+export function compareForDeletion(relatedPodsByNode: ReadonlyMap<string, number>, nowMs: number, ignoresCost = false): Comparison {
+  const first: readonly Rank[] = [
+    ...stages,
+    ...(ignoresCost ? [] : [deletionCost]),
+    (pod) => -(relatedPodsByNode.get(pod.spec?.nodeName ?? "") ?? 0),
+  ];
   const byUID: Comparison = (a, b) => compareStrings(a.metadata?.uid ?? "", b.metadata?.uid ?? "");
   const byAge = (since: Rank, a: corev1.Pod, b: corev1.Pod): number =>
     since(a) === since(b) ? 0 : logarithmicAge(since(a), nowMs) - logarithmicAge(since(b), nowMs) || byUID(a, b);

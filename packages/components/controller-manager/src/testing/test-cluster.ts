@@ -31,6 +31,7 @@ export interface TestClusterOptions {
   readonly controllers: readonly ControllerFactory[];
   readonly config?: Partial<ControllerManagerConfig>;
   readonly release?: string;
+  readonly gates?: ControllerContext["emulation"]["gates"];
   readonly timeZone?: string;
   readonly logger?: Logger;
   readonly volumeFolders?: VolumeFolders;
@@ -69,7 +70,7 @@ export async function startTestCluster(
     random,
     logger,
     config: { ...defaultConfig, ...options.config },
-    emulation: { release: options.release ?? kubernetesRelease, gates: {} },
+    emulation: { release: options.release ?? kubernetesRelease, gates: options.gates ?? {} },
     timeZone: options.timeZone,
     queueMetrics: () => noQueueMetrics,
     volumeFolders: options.volumeFolders,

@@ -3,6 +3,7 @@ import { kubernetesRelease, kubernetesReleases } from "@lenj/base";
 import { boolFlag, type FlagSpec, type FlagValues, mapFlag } from "../flags.js";
 import type { Emulation } from "./feature-gates.js";
 
+export { defaultEmulation, hasChange } from "./changes.js";
 export { type Emulation, featureGates, gateProblems, isGateOn, unmatchedGates } from "./feature-gates.js";
 
 /** `name=true` pairs separated by commas; the flag may be repeated. With `bareValue`, a name alone has that value. */

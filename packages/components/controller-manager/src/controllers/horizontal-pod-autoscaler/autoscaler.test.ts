@@ -49,8 +49,7 @@ describe("planAutoscaler()", () => {
     history: noHistory,
     nowMs,
     settings: {
-      release: "1.36",
-      scalesToZero: false,
+      emulation: { release: "1.36", gates: {} },
       syncPeriodMs: 15_000,
       tolerance: 0.1,
       downscaleStabilizationMs: 0,
@@ -166,7 +165,7 @@ describe("planAutoscaler()", () => {
         object: { ...base.object, status } as autoscalingv2.HorizontalPodAutoscaler,
         target: { scale: { spec: { replicas }, status: { replicas, selector: "app=web" } }, resource: resources.deployments },
         readings: [{ total }],
-        settings: { ...base.settings, scalesToZero: true },
+        settings: { ...base.settings, emulation: { release: "1.36", gates: { HPAScaleToZero: true } } },
       });
     const stopped = plan(2, 0).status?.(undefined, []);
     expect([plan(0, 2_000).rescale, plan(0, 2_000, stopped).rescale]).toEqual([undefined, 2]);

@@ -1,7 +1,7 @@
 // HorizontalPodAutoscaler controller: keeps the number of pods in step with their work.
 import { parseLabelSelector, type Selector } from "@lenj/apimachinery";
 import { qualifiedResource, resources } from "@lenj/client";
-import { isGateOn } from "@lenj/component-base/emulation";
+import { hasChange } from "@lenj/component-base/emulation";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { autoscalingv1, autoscalingv2, corev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
@@ -33,8 +33,7 @@ export function createHorizontalPodAutoscaler(context: ControllerContext): Contr
     downscaleStabilizationMs: config.horizontalPodAutoscalerDownscaleStabilizationMs,
     cpuInitializationMs: config.horizontalPodAutoscalerCPUInitializationPeriodMs,
     initialReadinessMs: config.horizontalPodAutoscalerInitialReadinessDelayMs,
-    release: emulation.release,
-    scalesToZero: isGateOn("HPAScaleToZero", emulation),
+    emulation,
   };
 
   async function find(reference: autoscalingv2.CrossVersionObjectReference, signal: AbortSignal): Promise<CatalogEntry | undefined> {
@@ -66,11 +65,13 @@ export function createHorizontalPodAutoscaler(context: ControllerContext): Contr
     workers: config.concurrentHorizontalPodAutoscalerSyncs,
     retryDelay: { baseMs: settings.syncPeriodMs, maxMs: settings.syncPeriodMs },
     watches: [
-      // Before 1.37, only the clock starts a reconcile: a new autoscaler waits for one period, and a change for the next.
+      // Without the gate HPAGeneration, an autoscaler has no generation, and a change waits for the next period.
       watch(autoscalers, itself, { batchMs: settings.syncPeriodMs }),
       watch(autoscalers, itself, {
         predicate: (before, after) =>
-          settings.release >= "1.37" && (before === undefined || before.metadata?.generation !== after?.metadata?.generation),
+          before === undefined
+            ? hasChange("newAutoscalersStartAtOnce", emulation)
+            : before.metadata?.generation !== after?.metadata?.generation,
       }),
       watch(pods),
     ],

@@ -1,6 +1,8 @@
 // What each metric of an autoscaler proposes, and how its status shows it. Pure.
 // Source: pkg/controller/podautoscaler/horizontal.go computeReplicasForMetric.
+
 import { Quantity } from "@lenj/apimachinery";
+import { type Emulation, hasChange } from "@lenj/component-base/emulation";
 import type { autoscalingv2 } from "@lenj/proto/k8s";
 import { formatSelectorStruct } from "../../core/selector-text.js";
 import {
@@ -38,7 +40,7 @@ export interface MetricFailure {
 
 export interface MetricQuestion extends Omit<PodsQuestion, "samples" | "isCPU"> {
   readonly statusReplicas: number;
-  readonly release: string;
+  readonly emulation: Emulation;
 }
 
 export function propose(spec: autoscalingv2.MetricSpec, reading: Reading, question: MetricQuestion): Proposal | MetricFailure {
@@ -122,7 +124,10 @@ function proposeForResource(
 ): { readonly replicas: number; readonly current: autoscalingv2.MetricValueStatus } {
   const pods: PodsQuestion = { ...question, samples, isCPU: name === "cpu" };
   const counted = countedValues(pods);
-  const averageValue = textOf(averageOf(counted), name === "memory" && question.release >= "1.34" ? "BinarySI" : "DecimalSI");
+  const averageValue = textOf(
+    averageOf(counted),
+    name === "memory" && hasChange("autoscalerReportsBinaryMemory", question.emulation) ? "BinarySI" : "DecimalSI",
+  );
   if (target.averageValue !== undefined)
     return { replicas: replicasForPods(pods, averageMeasure(milliOf(target.averageValue))), current: { averageValue } };
   const percentage = target.averageUtilization;

@@ -3,6 +3,7 @@
 
 import { formatTime } from "@lenj/apimachinery";
 import type { GroupVersionResource } from "@lenj/client";
+import { type Emulation, hasChange, isGateOn } from "@lenj/component-base/emulation";
 import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { autoscalingv1, autoscalingv2, corev1 } from "@lenj/proto/k8s";
 import { changed } from "../../core/changed.js";
@@ -15,9 +16,7 @@ export interface AutoscalerSettings {
   readonly downscaleStabilizationMs: number;
   readonly cpuInitializationMs: number;
   readonly initialReadinessMs: number;
-  readonly release: string;
-  /** The gate HPAScaleToZero. */
-  readonly scalesToZero: boolean;
+  readonly emulation: Emulation;
 }
 
 export type ScaleTarget = { readonly error: string } | { readonly scale: autoscalingv1.Scale; readonly resource: GroupVersionResource };
@@ -108,18 +107,18 @@ export function planAutoscaler(observed: ObservedAutoscaler): AutoscalerPlan {
 const hasMetricWithoutPods = ({ spec }: autoscalingv2.HorizontalPodAutoscaler): boolean =>
   (spec?.metrics ?? []).some(({ type }) => type === "Object" || type === "External");
 
-/** From 1.36, this condition tells the autoscaler's own zero from one that a user set to pause it. */
-function scaledToZero({ settings }: ObservedAutoscaler, replicas: number): Condition[] {
-  if (!settings.scalesToZero || settings.release < "1.36") return [];
+/** This condition tells the autoscaler's own zero from one that a user set to pause it. */
+function scaledToZero({ settings: { emulation } }: ObservedAutoscaler, replicas: number): Condition[] {
+  if (!isGateOn("HPAScaleToZero", emulation) || !hasChange("autoscalerMarksItsOwnZero", emulation)) return [];
   const [status, reason, did] =
     replicas === 0 ? (["True", "ScaledToZero", "scaled"] as const) : (["False", "NotScaledToZero", "did not scale"] as const);
   return [{ type: "ScaledToZero", status, reason, message: `the HPA controller ${did} the workload to zero` }];
 }
 
-function mayLeaveZero({ object, settings }: ObservedAutoscaler, min: number): boolean {
-  if (settings.release < "1.36") return min === 0;
+function mayLeaveZero({ object, settings: { emulation } }: ObservedAutoscaler, min: number): boolean {
+  if (!hasChange("autoscalerMarksItsOwnZero", emulation)) return min === 0;
   const isOwnZero = (object.status?.conditions ?? []).some(({ type, status }) => type === "ScaledToZero" && status === "True");
-  return settings.scalesToZero && isOwnZero && (min !== 0 || hasMetricWithoutPods(object));
+  return isGateOn("HPAScaleToZero", emulation) && isOwnZero && (min !== 0 || hasMetricWithoutPods(object));
 }
 
 function choose(observed: ObservedAutoscaler, current: number): Choice {
@@ -172,7 +171,7 @@ function chooseByMetrics(
       pods,
       currentReplicas: current,
       statusReplicas: scale.status?.replicas ?? current,
-      release: settings.release,
+      emulation: settings.emulation,
       tolerance: toleranceOf(behavior, settings.tolerance),
       initializationMs: settings.cpuInitializationMs,
       initialReadinessMs: settings.initialReadinessMs,

@@ -47,7 +47,7 @@ export function createJobController(context: ControllerContext): Controller {
     ],
     observe: async (name, signal) => {
       const object = jobs.lister.getByKey(name);
-      if (object === undefined) return undefined;
+      if (object === undefined || isManagedByOther(object)) return undefined;
       const { namespace = "", uid = "" } = object.metadata ?? {};
       const candidates = [...podIndex.ofController(uid), ...podIndex.orphansIn(namespace)];
       const claims = await observeClaims(client, { owner: object, resource, selector: selectorOf(object), candidates }, signal);
@@ -80,6 +80,10 @@ export function createJobController(context: ControllerContext): Controller {
     },
     plan: ({ object }) => ({ actions: [letGo(object, "its job is gone")] }),
   });
+
+  function isManagedByOther({ spec }: batchv1.Job): boolean {
+    return ![undefined, "kubernetes.io/job-controller"].includes(spec?.managedBy) && isGateOn("JobManagedBy", context.emulation);
+  }
 
   function jobOf(pod: corev1.Pod): batchv1.Job | undefined {
     const owner = controllerOf(pod);

@@ -396,3 +396,15 @@ describe("a Job that fails while it has other pods", () => {
     expect((await status())?.terminating).toBe(0);
   });
 });
+
+it("runs a job that names another controller if the gate JobManagedBy is off", async () => {
+  const { client, pass, close } = await startTestCluster({
+    controllers: [createJobController],
+    release: "1.34",
+    gates: { JobManagedBy: false },
+  });
+  await client.create(resources.jobs, job({ managedBy: "example.com/queue" }));
+  await pass(2_000);
+  expect(client.objects(resources.pods)).toHaveLength(1);
+  await close();
+});

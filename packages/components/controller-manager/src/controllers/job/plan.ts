@@ -42,8 +42,6 @@ interface Decision {
 
 export function planJob(observed: ObservedJob): Plan {
   const { object: job, pods: claims, nowMs } = observed;
-  // Another controller's, by the user's wish.
-  if ((job.spec?.managedBy ?? "kubernetes.io/job-controller") !== "kubernetes.io/job-controller") return {};
   if (isFinished(job))
     return { actions: [...claims.owned, ...claims.release].filter(isTracked).map((pod) => letGo(pod, "its job has finished")) };
   const claiming = claimActions(claims, job, { kind: JOB_KIND, resource: resources.pods, finalizer: TRACKING_FINALIZER });

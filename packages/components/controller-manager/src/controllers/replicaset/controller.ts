@@ -1,7 +1,9 @@
 // ReplicaSet controller and its elder, the ReplicationController's: keep the number of pods that is asked for.
+
 import { compileLabelSelector, type Selector } from "@lenj/apimachinery";
 import { type GroupVersionResource, type Informer, type KubeObject, resources } from "@lenj/client";
 import { controllerOf } from "@lenj/client/object-state";
+import { isGateOn } from "@lenj/component-base/emulation";
 import { defineController, itself, type Plan, watch } from "@lenj/controller-runtime";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
@@ -83,6 +85,7 @@ export function createReplicasController<T extends KubeObject>(context: Controll
         replicaSet,
         claims: await observeClaims(context.client, { owner: object, resource, selector: selectorOf(object), candidates }, signal),
         relatedPodsByNode: relatedPodsByNode(object),
+        ignoresCost: !isGateOn("PodDeletionCost", context.emulation),
         nowMs: context.clock.wallMs(),
       };
     },

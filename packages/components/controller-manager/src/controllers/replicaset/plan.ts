@@ -15,6 +15,8 @@ export interface ObservedReplicaSet {
   readonly activePods: readonly corev1.Pod[];
   /** Active pods a node of all ReplicaSets with the same owner: crowded nodes give up pods first. */
   readonly relatedPodsByNode: ReadonlyMap<string, number>;
+  /** The gate PodDeletionCost is off. */
+  readonly ignoresCost?: boolean;
   readonly nowMs: number;
 }
 
@@ -29,8 +31,8 @@ export function planReplicaSet(observed: ObservedReplicaSet): ReplicaSetAction |
   return { verb: "deletePods", pods: podsToDelete(observed, count), because };
 }
 
-function podsToDelete({ activePods, relatedPodsByNode, nowMs }: ObservedReplicaSet, count: number): corev1.Pod[] {
+function podsToDelete({ activePods, relatedPodsByNode, nowMs, ignoresCost }: ObservedReplicaSet, count: number): corev1.Pod[] {
   // Ranking is for choosing; when all go there is nothing to choose.
   if (count >= activePods.length) return [...activePods];
-  return [...activePods].sort(compareForDeletion(relatedPodsByNode, nowMs)).slice(0, count);
+  return [...activePods].sort(compareForDeletion(relatedPodsByNode, nowMs, ignoresCost)).slice(0, count);
 }

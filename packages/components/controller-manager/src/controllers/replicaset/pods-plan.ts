@@ -21,6 +21,7 @@ export interface ObservedReplicas {
   readonly replicaSet: appsv1.ReplicaSet;
   readonly claims: Claims<corev1.Pod>;
   readonly relatedPodsByNode: ReadonlyMap<string, number>;
+  readonly ignoresCost: boolean;
   readonly nowMs: number;
 }
 

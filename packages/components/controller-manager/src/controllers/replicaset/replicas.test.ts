@@ -148,3 +148,29 @@ describe.each(kinds)("$kind controller", ({ kind, create, resource, selector }) 
     await cluster.close();
   });
 });
+
+it.each([
+  [true, "young"],
+  [false, "old"],
+])("with PodDeletionCost=%s, a ReplicaSet keeps the %s pod if the young one costs more", async (isOn, kept) => {
+  const podNamed = (name: string, year: number, cost: string): KubeObject => ({
+    ...template,
+    metadata: {
+      ...template.metadata,
+      namespace: "shop",
+      name,
+      creationTimestamp: `${year}-01-01T00:00:00Z`,
+      annotations: { "controller.kubernetes.io/pod-deletion-cost": cost },
+    },
+  });
+  const cluster = await startTestCluster({
+    controllers: [createReplicaSetController],
+    gates: { PodDeletionCost: isOn },
+    seed: (client) => client.seed(resources.pods, podNamed("old", 1990, "1"), podNamed("young", 2025, "2")),
+  });
+  const spec = { replicas: 1, selector: { matchLabels: { app: "web" } }, template };
+  await cluster.client.create(resources.replicaSets, { metadata: key, spec } as KubeObject);
+  await cluster.pass(1_000);
+  expect(pods(cluster).map(({ metadata }) => metadata?.name)).toEqual([kept]);
+  await cluster.close();
+});

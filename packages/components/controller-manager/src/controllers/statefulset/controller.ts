@@ -49,7 +49,7 @@ export function createStatefulSetController(context: ControllerContext): Control
         revisions: await observeClaims(client, { ...scope, candidates: revisionCandidates }, signal),
         claimNamed: (wanted: string) => claims.lister.get(namespace, wanted),
         revisionNamed: (wanted: string) => revisions.lister.get(namespace, wanted),
-        release: context.emulation.release,
+        emulation: context.emulation,
         nowMs: clock.wallMs(),
       };
     },

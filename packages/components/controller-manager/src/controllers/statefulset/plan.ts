@@ -6,8 +6,10 @@
 // SS4. Without `rollingUpdate`, `status.currentReplicas` is the partition: a pod that an update has not reached comes back unchanged.
 // SS5. Each pod is created right after its own claims, so a claim that is refused holds up no pod with a lower number.
 // Source: pkg/controller/statefulset/stateful_set_control.go.
+
 import { isAlreadyExists, resources } from "@lenj/client";
 import { isPodFinished } from "@lenj/client/object-state";
+import { hasChange } from "@lenj/component-base/emulation";
 import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import { type Claims, claimActions } from "../../core/owner.js";
@@ -41,7 +43,7 @@ interface Steps {
 }
 
 export function planStatefulSet(observed: ObservedStatefulSet): Plan {
-  const { object: set, revisionNamed, release, nowMs } = observed;
+  const { object: set, revisionNamed, emulation, nowMs } = observed;
   const claiming = [
     ...claimActions(observed.pods, set, { kind: STATEFUL_SET_KIND, resource: resources.pods }),
     ...claimActions({ ...observed.revisions, release: [] }, set, { kind: STATEFUL_SET_KIND, resource: resources.controllerRevisions }),
@@ -54,7 +56,8 @@ export function planStatefulSet(observed: ObservedStatefulSet): Plan {
   const steps: Steps = { actions: [], waiting: new Map(), events: [], problem: undefined, replaced: 0 };
   if (!isLeaving) planMembers(observed, revisions, steps);
   return {
-    actions: isLeaving ? [] : [...revisions.actions, ...steps.actions, ...revisions.forget],
+    // As upstream, a set that is being deleted still gets back a revision that the garbage collector has deleted.
+    actions: [...revisions.actions, ...steps.actions, ...revisions.forget],
     events: steps.events,
     failureEvents: ({ action, error }) => {
       const pod = steps.waiting.get(action);
@@ -64,7 +67,7 @@ export function planStatefulSet(observed: ObservedStatefulSet): Plan {
     status: (failure) => {
       if (failure !== undefined && revisions.actions.includes(failure.action)) return statusWithoutRevision(set, failure, revisionNamed);
       const replaced = failure === undefined || revisions.forget.includes(failure.action) ? steps.replaced : 0;
-      return statefulSetStatus({ set, pods, current: revisions.current.name, update: revisions.update.name, replaced, release, nowMs });
+      return statefulSetStatus({ set, pods, current: revisions.current.name, update: revisions.update.name, replaced, emulation, nowMs });
     },
     requeueAfterMs: nextAvailableInMs(pods, set.spec?.minReadySeconds ?? 0, nowMs),
     ...(steps.problem !== undefined && { problem: steps.problem }),
@@ -96,7 +99,7 @@ function planMembers(observed: ObservedStatefulSet, revisions: SetRevisions, ste
   }
   // Where pods are to be made or deleted first, updating waits for them.
   if (steps.actions.some(({ verb, resource }) => verb !== "update" && resource === resources.pods)) return;
-  const replacesUnavailable = !isOrdered && observed.release >= "1.37";
+  const replacesUnavailable = !isOrdered && hasChange("parallelUpdatesReplaceUnavailablePods", observed.emulation);
   const outdated = podsToReplace(set, members, { update: revisions.update.name, isUnavailable, replacesUnavailable });
   steps.actions.push(...outdated.map((pod) => deletion(observed, pod, "the pod template changed")));
   steps.replaced = outdated.length;

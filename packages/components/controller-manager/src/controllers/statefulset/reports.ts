@@ -1,4 +1,5 @@
 // Events about what is done to a StatefulSet's pods and claims. Source: pkg/controller/statefulset/stateful_pod_control.go.
+import { type Emulation, hasChange } from "@lenj/component-base/emulation";
 import type { ActionReport, PlannedEvent } from "@lenj/controller-runtime";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 
@@ -9,10 +10,11 @@ interface Report extends ActionReport {
 /** What the messages depend on. */
 export interface Reporter {
   readonly object: appsv1.StatefulSet;
-  readonly release: string;
+  readonly emulation: Emulation;
 }
 
-const spelled = (verb: string, { release }: Reporter): string => (release < "1.35" ? verb.toLowerCase() : verb);
+const spelled = (verb: string, { emulation }: Reporter): string =>
+  hasChange("statefulSetEventsAreCapitalized", emulation) ? verb : verb.toLowerCase();
 const where = ({ object }: Reporter, pod: corev1.Pod): string =>
   `Pod ${pod.metadata?.name ?? ""} in StatefulSet ${object.metadata?.name ?? ""}`;
 

@@ -308,6 +308,19 @@ describe("revisionHash()", () => {
     };
   };
 
+  it("creates its revision again while it is being deleted, but no pod", async () => {
+    const cluster = await startWith({ replicas: 1 });
+    const { client, pass } = cluster;
+    await pass(1_000);
+    await client.delete(resources.statefulSets, key, { propagationPolicy: "Foreground" });
+    await pass(1_000);
+    await client.deleteCollection(resources.controllerRevisions, { namespace: key.namespace });
+    await client.deleteCollection(resources.pods, { namespace: key.namespace });
+    await pass(1_000);
+    expect([client.objects(resources.controllerRevisions).length, pods(cluster)]).toEqual([1, []]);
+    await cluster.close();
+  });
+
   it("SS5 creates the pods whose claims are admitted, and reports the pod that waits", async () => {
     const cluster = await startWith({ replicas: 0, podManagementPolicy: "Parallel", volumeClaimTemplates: [data] });
     refuse(cluster, /data-web-2$/);

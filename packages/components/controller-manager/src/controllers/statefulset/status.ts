@@ -1,4 +1,5 @@
 // The status of a StatefulSet. Source: pkg/controller/statefulset/stateful_set_control.go computeReplicaStatus, completeRollingUpdate.
+import { type Emulation, hasChange } from "@lenj/component-base/emulation";
 import { isSameStatus } from "@lenj/controller-runtime";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import { isPodAvailable, isPodReady } from "../../core/pod-state.js";
@@ -13,20 +14,20 @@ export interface StatefulSetStatusInput {
   readonly update: string;
   /** Pods that were just deleted to be updated. */
   readonly replaced: number;
-  readonly release: string;
+  readonly emulation: Emulation;
   readonly nowMs: number;
 }
 
-/** Undefined: unchanged. Before 1.37, the conditions that others have set last only until the next change. */
+/** Undefined: unchanged. */
 export function statefulSetStatus(input: StatefulSetStatusInput): appsv1.StatefulSetStatus | undefined {
-  const { set, pods, current, update, replaced, release, nowMs } = input;
+  const { set, pods, current, update, replaced, emulation, nowMs } = input;
   const wanted = replicasOf(set);
   const staying = pods.filter((pod) => pod.metadata?.deletionTimestamp === undefined);
   const countAt = (revision: string): number => staying.filter((pod) => pod.metadata?.labels?.[REVISION_LABEL] === revision).length;
   const ready = pods.filter(isRunningAndReady);
   const updatedReplicas = countAt(update);
   const isComplete =
-    (release >= "1.37" || set.spec?.updateStrategy?.type !== "OnDelete") &&
+    (hasChange("onDeleteUpdatesComplete", emulation) || set.spec?.updateStrategy?.type !== "OnDelete") &&
     [updatedReplicas, ready.length, pods.length].every((count) => count === wanted);
   const { conditions, ...known } = set.status ?? {};
   const status = {
@@ -41,7 +42,7 @@ export function statefulSetStatus(input: StatefulSetStatusInput): appsv1.Statefu
     collisionCount: set.status?.collisionCount ?? 0,
   };
   if (isSameStatus(known, status)) return undefined;
-  return release >= "1.37" && conditions !== undefined ? { ...status, conditions } : status;
+  return hasChange("statefulSetKeepsConditions", emulation) && conditions !== undefined ? { ...status, conditions } : status;
 }
 
 export function isRunningAndReady(pod: corev1.Pod): boolean {

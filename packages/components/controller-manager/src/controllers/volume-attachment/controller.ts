@@ -104,7 +104,7 @@ export function createVolumeAttachmentController(context: ControllerContext): Co
     return {
       ...state,
       ...history,
-      release: context.emulation.release,
+      emulation: context.emulation,
       isGone: nodes.lister.getByKey(name) === undefined,
       volumeOf: ({ spec }) => volumes.lister.get(undefined, spec.source.persistentVolumeName ?? ""),
     };

@@ -6,9 +6,11 @@
 //      minutes for that, and one that is out of service has none.
 // VA3. Attachments that somebody else made are theirs to delete.
 // Source: pkg/controller/volume/attachdetach reconciler, pkg/volume/csi/csi_attacher.go.
+
 import { attachedFolderName, attachedVolumeName, attachmentName, isFolderName } from "@lenj/api/volume-attachment";
 import { resources } from "@lenj/client";
 import { isReady } from "@lenj/client/object-state";
+import { type Emulation, hasChange } from "@lenj/component-base/emulation";
 import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import type { NodeHistory } from "./ledger.js";
@@ -36,7 +38,7 @@ export interface NodeVolumes {
 
 export interface ObservedNodeVolumes extends NodeVolumes, NodeHistory {
   readonly isGone: boolean;
-  readonly release: string;
+  readonly emulation: Emulation;
   /** Undefined: it is gone. */
   readonly volumeOf: (attachment: storagev1.VolumeAttachment) => corev1.PersistentVolume | undefined;
 }
@@ -86,7 +88,7 @@ export function planAttachments(observed: ObservedNodeVolumes): Plan {
     events: wanted.flatMap(({ volume, pods, blockedBy }) =>
       blockedBy === undefined
         ? attachFailures(pods, volume, byName.get(attachmentNameOf(volume, node)))
-        : pods.filter((pod) => !known.has(waitKey(pod, volume))).map((pod) => multiAttach(pod, volume, blockedBy, observed.release)),
+        : pods.filter((pod) => !known.has(waitKey(pod, volume))).map((pod) => multiAttach(pod, volume, blockedBy, observed.emulation)),
     ),
     outcomeEvents: fresh.flatMap(({ volume, pods }) =>
       pods.map((pod) =>
@@ -158,11 +160,10 @@ function attachFailures(
   return pods.map((pod) => about(pod, "Warning", "FailedAttachVolume", message));
 }
 
-function multiAttach(pod: corev1.Pod, volume: corev1.PersistentVolume, users: readonly string[], release: string): PlannedEvent {
-  const [title, consequence] =
-    release < "1.35"
-      ? ["Multi-Attach error", " and can't be attached to another"]
-      : ["Waiting for detach", ", waiting on detach before it can be attached to another node"];
+function multiAttach(pod: corev1.Pod, volume: corev1.PersistentVolume, users: readonly string[], emulation: Emulation): PlannedEvent {
+  const [title, consequence] = hasChange("attachEventsWaitForDetach", emulation)
+    ? ["Waiting for detach", ", waiting on detach before it can be attached to another node"]
+    : ["Multi-Attach error", " and can't be attached to another"];
   const reason =
     users.length > 0
       ? `Volume is already used by pod(s) ${users.join(", ")}`
