@@ -3,7 +3,8 @@
 // Owns:  informers, events and the scheduling loop; close() ends them, work first.
 // Not:   the client (its maker closes it), who leads (see main.ts).
 import { type Clock, type Logger, type Random, TaskGroup } from "@lenj/base";
-import { type ApiClient, InformerFactory } from "@lenj/client";
+import { type ApiClient, InformerFactory, limitRate, type RequestRate } from "@lenj/client";
+import type { Emulation } from "@lenj/component-base/emulation";
 import type { Profile } from "@lenj/scheduler-framework/config";
 import { defaultPlugins } from "@lenj/scheduler-framework/plugins";
 import type { Registry } from "prom-client";
@@ -18,6 +19,8 @@ export interface SchedulerPorts {
   readonly random: Random;
   readonly logger: Logger;
   readonly metrics: Registry;
+  /** Absent: the default release and its gates. */
+  readonly emulation?: Emulation | undefined;
   readonly extenders?: readonly Extender[];
   /** Part of its events' reportingInstance. */
   readonly hostname?: string;
@@ -28,6 +31,8 @@ export interface SchedulerSettings {
   readonly profiles: readonly Profile[];
   readonly initialBackoffMs: number;
   readonly maxBackoffMs: number;
+  /** Events have a limit of their own, of the same size. Undefined: no limit. */
+  readonly requestRate?: RequestRate | undefined;
 }
 
 export const defaultSettings: SchedulerSettings = {
@@ -57,12 +62,15 @@ export function createScheduler(
   ports: SchedulerPorts,
   settings: SchedulerSettings = defaultSettings,
 ): Scheduler & { readonly journal: AttemptJournal } {
-  const { client, clock, random, logger, hostname = "localhost" } = ports;
+  const { clock, random, logger, hostname = "localhost" } = ports;
+  const limited = (): ApiClient => limitRate(ports.client, settings.requestRate, clock);
+  const client = limited();
   const informers = new InformerFactory({ client, clock, random, logger });
-  const events = new EventWriter({ client, clock, random, logger, hostname });
+  const events = new EventWriter({ client: limited(), clock, random, logger, hostname });
   const loop = new SchedulingLoop({
     ...ports,
     ...settings,
+    client,
     informers,
     recordEvent: events.record,
   });

@@ -1,5 +1,6 @@
 import { parseYAML } from "@lenj/apimachinery/yaml";
-import { boolFlag, durationFlag, type FlagValues, intFlag, parseDuration, stringFlag } from "@lenj/component-base";
+import { requestRateOf } from "@lenj/client";
+import { boolFlag, durationFlag, type FlagValues, floatFlag, intFlag, parseDuration, stringFlag } from "@lenj/component-base";
 import type { ExtenderSettings } from "@lenj/scheduler-framework/config";
 import { fieldsOf, parseConfiguration } from "@lenj/scheduler-framework/config";
 import { configurablePlugins, defaultPlugins } from "@lenj/scheduler-framework/plugins";
@@ -8,6 +9,8 @@ import type { SchedulerSettings } from "./assembly.js";
 /** Flags of the scheduler; names and defaults are kube-scheduler's. */
 export const schedulerFlags = {
   kubeconfig: stringFlag("Path to the kubeconfig for the api-server"),
+  "kube-api-qps": floatFlag("Requests per second; 0 is no limit, or 50 if --kube-api-burst is set. Ignored with --config", 0),
+  "kube-api-burst": intFlag("Requests that may be sent at once under --kube-api-qps; 0 is 100. Ignored with --config", 0),
   "bind-address": stringFlag("Address of the health and metrics server", "0.0.0.0"),
   "secure-port": intFlag("Port of the health and metrics server (HTTPS); 0 for none", 10259),
   "tls-cert-file": stringFlag("Serving certificate; without it a self-signed certificate is generated"),
@@ -29,6 +32,7 @@ export type SchedulerOptions = FlagValues<typeof schedulerFlags>;
 export function validateSchedulerOptions(options: SchedulerOptions): string[] {
   const problems: string[] = [];
   if (options.kubeconfig === "" && options.config === "") problems.push("--kubeconfig is required");
+  if (options.kubeApiBurst < 0) problems.push("--kube-api-burst must not be negative");
   if (options.securePort < 0 || options.securePort > 65_535)
     problems.push(`--secure-port must be between 0 and 65535, inclusive, got ${options.securePort}`);
   if ((options.tlsCertFile === "") !== (options.tlsPrivateKeyFile === ""))
@@ -60,24 +64,29 @@ export function configure(options: SchedulerOptions, readFile: (path: string) =>
     initialBackoffMs: options.podInitialBackoff,
     maxBackoffMs: options.podMaxBackoff,
   };
-  if (options.config === "") return { options, settings: flags, extenders: [] };
+  if (options.config === "") return { options, settings: { ...flags, requestRate: rateOf(options) }, extenders: [] };
   try {
     const document = parseYAML(readFile(options.config)).value;
     const parts = { available: defaultPlugins, configurable: configurablePlugins, parseDuration };
     const { extenders, ...settings } = parseConfiguration(document, parts);
     const merged = { ...options, ...flagsOf(document as Record<string, unknown>) };
     const kubeconfig = (merged.kubeconfig === kubeadmKubeconfig && options.kubeconfig) || merged.kubeconfig;
-    return { options: { ...merged, kubeconfig }, settings: { ...flags, ...settings }, extenders };
+    return { options: { ...merged, kubeconfig }, settings: { ...flags, ...settings, requestRate: rateOf(merged) }, extenders };
   } catch (error) {
     throw new Error(`Cannot use --config ${options.config}: ${(error as Error).message}`, { cause: error });
   }
 }
 
+const rateOf = ({ kubeApiQps, kubeApiBurst }: SchedulerOptions): SchedulerSettings["requestRate"] =>
+  requestRateOf(kubeApiQps, kubeApiBurst, { qps: 50, burst: 100 });
+
 /** The parts of the file that have flags of their own. */
 function flagsOf(document: Record<string, unknown>): Partial<SchedulerOptions> {
-  // How fast to ask and in which encoding is the client's own affair here.
+  // The client chooses its encoding itself.
   const connection = ["kubeconfig", "qps", "burst", "contentType", "acceptContentTypes"];
-  const { kubeconfig } = fieldsOf(document["clientConnection"] ?? {}, "clientConnection", connection);
+  const { kubeconfig, qps = 0, burst = 0 } = fieldsOf(document["clientConnection"] ?? {}, "clientConnection", connection);
+  if (typeof qps !== "number") throw new Error("clientConnection.qps: must be a number");
+  if (typeof burst !== "number" || burst < 0) throw new Error("clientConnection.burst: must be non-negative");
   const lease = ["leaseDuration", "renewDeadline", "retryPeriod"] as const;
   const names = ["resourceName", "resourceNamespace"] as const;
   const election = fieldsOf(document["leaderElection"] ?? {}, "leaderElection", ["leaderElect", "resourceLock", ...lease, ...names]);
@@ -86,6 +95,8 @@ function flagsOf(document: Record<string, unknown>): Partial<SchedulerOptions> {
     throw new Error(`leaderElection.leaderElect must be true or false, got ${JSON.stringify(leaderElect)}`);
   const flagName = (field: string): string => `leaderElect${field[0]?.toUpperCase()}${field.slice(1)}`;
   return Object.fromEntries([
+    ["kubeApiQps", qps],
+    ["kubeApiBurst", burst],
     ...(kubeconfig ? [["kubeconfig", String(kubeconfig)]] : []),
     ...(leaderElect === undefined ? [] : [["leaderElect", leaderElect]]),
     ...lease.flatMap((field) => (election[field] === undefined ? [] : [[flagName(field), parseDuration(String(election[field]))]])),

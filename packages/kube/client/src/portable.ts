@@ -46,6 +46,7 @@ export type { FactoryInformer, Informer, InformerHandler } from "./informer/info
 export { dropManagedFields, InformerFactory, type InformerFactoryOptions, type InformerOptions } from "./informer/informer-factory.js";
 export { type IndexFunction, type Lister, ObjectStore } from "./informer/object-store.js";
 export { type ApiRequest, InterceptedClient, type Interceptor, intercept, isWrite, type Verb } from "./interceptor.js";
+export { limitRate, type RequestRate, requestRateOf } from "./rate-limit.js";
 export { apiVersionOf, objectName, parseObjectName, qualifiedResource, resources } from "./resources.js";
 export type { Namespaced, NamespacedMeta, NamespacedResource, Stored, StoredApiClient, StoredMeta, StoredOf } from "./stored.js";
 export type { RenewedToken } from "./token-client.js";

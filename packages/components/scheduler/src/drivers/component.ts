@@ -22,7 +22,7 @@ import { Extender } from "../scheduling/extender.js";
 import { createExtenderTransport } from "./extender-http.js";
 
 async function start(flags: SchedulerOptions, context: ComponentContext): Promise<RunningComponent> {
-  const { logger, clock, random, metrics, health } = context;
+  const { logger, clock, random, metrics, health, emulation } = context;
   const { options, settings, extenders } = configure(flags, (path) => decodeText(readFileSync(path)));
   if (options.kubeconfig === "") throw new Error(`--kubeconfig is required where ${options.config} has no clientConnection.kubeconfig`);
   registerBuildInfo(metrics, emulatedVersion());
@@ -37,6 +37,7 @@ async function start(flags: SchedulerOptions, context: ComponentContext): Promis
       random,
       logger,
       metrics,
+      emulation,
       extenders: extenders.map((one) => new Extender(one, createExtenderTransport(one))),
     },
     settings,

@@ -5,6 +5,7 @@
 // The loop waits only for the queue, for bindings when too many are under way (see #untilWoken), and for extenders.
 import { abortable, type Clock, delay, type Logger, messageOf, type Random, TaskGroup } from "@lenj/base";
 import { type ApiClient, type InformerFactory, objectName } from "@lenj/client";
+import type { Emulation } from "@lenj/component-base/emulation";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { ClusterEvent, EventSubject, PreemptionPlan, Preparation, Rejection, Release } from "@lenj/scheduler-framework";
 import {
@@ -55,6 +56,7 @@ export interface SchedulingLoopOptions {
   readonly profiles: readonly Profile[];
   readonly initialBackoffMs: number;
   readonly maxBackoffMs: number;
+  readonly emulation?: Emulation | undefined;
   readonly extenders?: readonly Extender[];
 }
 
@@ -144,11 +146,11 @@ export class SchedulingLoop {
   }
 
   async #schedule(queued: QueuedPod): Promise<void> {
-    const { random, clock } = this.options;
+    const { random, clock, emulation } = this.options;
     const { pod } = queued;
     const { plugins, schedulerName, percentageOfNodesToScore } = this.#profileOf(pod);
     const placed = placePod(pod);
-    const snapshot = { ...this.#cache.snapshot(), nowMs: clock.wallMs() };
+    const snapshot = { ...this.#cache.snapshot(), nowMs: clock.wallMs(), emulation };
     const startedMs = clock.monotonicMs();
     const isPlain = percentageOfNodesToScore === undefined && this.#extenders.all.length === 0;
     const ranked = isPlain ? this.#ranking.choose(placed, snapshot, plugins, random) : undefined;

@@ -2,7 +2,9 @@
 //
 // N1. A NodeInfo's sums are those of exactly the pods in its list.
 // N2. A snapshot never changes; taking a pod away for a what-if gives another NodeInfo.
+
 import { lastingContainers } from "@lenj/client/object-state";
+import type { Emulation } from "@lenj/component-base/emulation";
 import type { corev1, metav1, resourcev1, storagev1 } from "@lenj/proto/k8s";
 import { NodeStats } from "./node-stats.js";
 import { familyOf, PodFamilies } from "./pod-families.js";
@@ -54,6 +56,8 @@ export interface NodeSnapshot {
   ownerSelector?(pod: corev1.Pod): metav1.LabelSelector | undefined;
   /** The wall clock. Without it, nothing times out. */
   readonly nowMs?: number;
+  /** Undefined: the default release and its gates. */
+  readonly emulation?: Emulation | undefined;
   readonly devices?: DeviceView;
   readonly volumes?: VolumeView;
 }

@@ -18,10 +18,16 @@ export function parseVolumeBinding(args: unknown, path: string): Plugin {
   };
 }
 
-/** From DynamicResourcesArgs. The search for devices ends after so many steps here, whatever time they take. */
+/** From DynamicResourcesArgs. */
 export function parseDynamicResources(args: unknown, path: string): Plugin {
-  const { bindingTimeout = "600s" } = fieldsOf(args, path, ["apiVersion", "kind", "filterTimeout", "bindingTimeout"]);
-  const waitMaxMs = parseDuration(String(bindingTimeout));
-  if (!(waitMaxMs >= 1_000)) throw new Error(`${path}.bindingTimeout: must be at least 1 second`);
-  return createDynamicResources(waitMaxMs) as Plugin;
+  const { bindingTimeout = "600s", filterTimeout = "10s" } = fieldsOf(args, path, [
+    "apiVersion",
+    "kind",
+    "filterTimeout",
+    "bindingTimeout",
+  ]);
+  const [bindingMs, filterMs] = [parseDuration(String(bindingTimeout)), parseDuration(String(filterTimeout))];
+  if (!(bindingMs >= 1_000)) throw new Error(`${path}.bindingTimeout: must be at least 1 second`);
+  if (!(filterMs >= 0)) throw new Error(`${path}.filterTimeout: must be zero or positive`);
+  return createDynamicResources({ bindingMs, filterMs }) as Plugin;
 }

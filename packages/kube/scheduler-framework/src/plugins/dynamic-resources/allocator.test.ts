@@ -38,6 +38,7 @@ function allocate(
   const uses = [...used.map((device) => ({ device })), ...others.flatMap(usesOf)];
   const found = allocateDevices({
     nodeName: "n1",
+    stepsMax: 1_000,
     shared: new SharedResources(slices, uses),
     claims: [{ metadata: { name: "c", namespace: "shop" }, spec: { devices } }],
     inventory: inventoryOf({ name: "n1", labels: {} }, slices),

@@ -11,8 +11,7 @@ import { type DeviceChoice, type NodeInventory, placeOf } from "./inventory.js";
 import { type Alternative, alternativesOf, devicesMax, subjectOf, type Wanted } from "./requests.js";
 import type { Capacity, SharedResources, Taken } from "./shared-resources.js";
 
-/** Combinations that are tried for one node: a search that goes on for longer seldom ends well. */
-const stepsMax = 50_000;
+export class SearchTimeout extends Error {}
 
 interface Chosen extends Alternative, Taken {
   readonly claim: resourcev1.ResourceClaim;
@@ -25,6 +24,8 @@ export interface AllocationInput {
   readonly deviceClass: (name: string) => resourcev1.DeviceClass | undefined;
   isInUse(device: string): boolean;
   readonly shared: SharedResources;
+  /** A search that has tried this many devices throws a SearchTimeout. */
+  readonly stepsMax: number;
 }
 
 /** One result a claim, in their order; undefined: the devices do not suffice. Throws where a claim or class cannot be understood. */
@@ -55,7 +56,7 @@ export function allocateDevices(input: AllocationInput): resourcev1.AllocationRe
     if (left === 0) return onDone();
     for (let at = from; at <= candidates.length - left; at++) {
       steps += 1;
-      if (steps > stepsMax) throw new Error(`node ${input.nodeName}: timed out trying to allocate devices`);
+      if (steps > input.stepsMax) throw new SearchTimeout("timed out trying to allocate devices");
       const choice = candidates[at] as DeviceChoice;
       const tried = { ...alternative, claim, choice };
       if (!isFree(tried, chosen, input) || !alternative.selects(choice) || !isTolerated(choice, wanted)) continue;

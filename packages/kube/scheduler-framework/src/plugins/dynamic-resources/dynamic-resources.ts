@@ -3,10 +3,11 @@
 import { matchesNodeSelectorTerm } from "@lenj/api/node-selection";
 import { messageOf } from "@lenj/base";
 import { objectName } from "@lenj/client";
+import { defaultEmulation, type Emulation, hasChange, isGateOn } from "@lenj/component-base/emulation";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
 import { type ClaimWrite, type Plugin, PodRefusal, type Preparation, type Rejection, type Release } from "../../core/framework.js";
 import type { DeviceUse, DeviceView, NodeInfo, NodeSnapshot, PlacedPod } from "../../core/node-snapshot.js";
-import { allocateDevices } from "./allocator.js";
+import { allocateDevices, SearchTimeout } from "./allocator.js";
 import { awaitsConditions, hasFailedToBind, isReadyToBind } from "./binding-conditions.js";
 import { backedResources, type ExtendedClaim, extendedClaimOn } from "./extended-resources.js";
 import { inventoryOf, usesOf } from "./inventory.js";
@@ -25,8 +26,20 @@ interface State {
   readonly leftOver: resourcev1.ResourceClaim | undefined;
   /** Devices that were allocated before this time have to be ready by now. */
   readonly overdueMs: number;
+  readonly stepsMax: number;
+  readonly emulation: Emulation;
   shared: SharedResources | undefined;
 }
+
+interface Timeouts {
+  /** How long drivers may take to meet binding conditions. */
+  readonly bindingMs: number;
+  /** How long the search for devices may take on one node. 0: no limit. */
+  readonly filterMs: number;
+}
+
+/** The search measures its time in steps, so that its result does not depend on the host's load. */
+const stepsPerMs = 20;
 
 const finalizer = "resource.kubernetes.io/delete-protection";
 /** The first alternative of a request counts this much, each further one less. */
@@ -34,12 +47,11 @@ const alternativesMax = 8;
 
 const name = "DynamicResources";
 
-export const dynamicResources = createDynamicResources(600_000);
+export const dynamicResources = createDynamicResources({ bindingMs: 600_000, filterMs: 10_000 });
 
-/** `waitMaxMs`: how long drivers may take to meet binding conditions. */
-export function createDynamicResources(waitMaxMs: number): Plugin<State> {
+export function createDynamicResources(timeouts: Timeouts): Plugin<State> {
   const stateOf = (placed: PlacedPod, snapshot: NodeSnapshot): State | undefined => {
-    const state = readState(placed, snapshot, waitMaxMs);
+    const state = readState(placed, snapshot, timeouts);
     return state === "skip" || state instanceof PodRefusal ? undefined : state;
   };
   return {
@@ -50,7 +62,7 @@ export function createDynamicResources(waitMaxMs: number): Plugin<State> {
       const claims = devices && claimsOf(pod, devices);
       return claims instanceof PodRefusal ? claims.reason : undefined;
     },
-    preFilter: (placed, snapshot) => readState(placed, snapshot, waitMaxMs),
+    preFilter: (placed, snapshot) => readState(placed, snapshot, timeouts),
     filter: (_, node, state) => rejectionOn(node, state),
     preScore: (placed, _nodes, snapshot) => {
       const state = stateOf(placed, snapshot);
@@ -60,7 +72,7 @@ export function createDynamicResources(waitMaxMs: number): Plugin<State> {
     normalize: "max",
     prepare: (placed, node, snapshot) => {
       const state = stateOf(placed, snapshot);
-      return state && { ...preparationOf(placed.pod, node, state), waitMaxMs };
+      return state && { ...preparationOf(placed.pod, node, state), waitMaxMs: timeouts.bindingMs };
     },
     release: (placed, snapshot, rejections) => {
       // Upstream's plugin misses its state if an earlier plugin refused the pod, and says so in every such message.
@@ -82,7 +94,9 @@ function rejectionOn(node: NodeInfo, state: State): Omit<Rejection, "plugin"> | 
         inventoryOf(node, state.devices.slices()).invalidPool ? "invalid resource pools were encountered" : "cannot allocate all claims",
       );
   } catch (error) {
-    return { ...refuse(messageOf(error)), isError: true };
+    if (!(error instanceof SearchTimeout)) return { ...refuse(messageOf(error)), isError: true };
+    if (!hasChange("deviceSearchTimeoutIsAnError", state.emulation)) return refuse(error.message);
+    return { ...refuse(`node ${node.name}: ${error.message}`), isError: true };
   }
   return state.claims.every((claim) => isAvailableOn(node, claim, state)) ? undefined : refuse("resourceclaim not available on the node");
 }
@@ -132,6 +146,7 @@ function allocationsOn(node: NodeInfo, state: State): readonly resourcev1.Alloca
     claims: open,
     nodeName: node.name,
     shared: state.shared,
+    stepsMax: state.stepsMax,
     inventory: inventoryOf(node, devices.slices()),
     deviceClass: (name) => devices.deviceClass(name),
     isInUse: (device) => devices.isInUse(device),
@@ -143,7 +158,8 @@ function allocationsOn(node: NodeInfo, state: State): readonly resourcev1.Alloca
 const extendedOn = (node: NodeInfo, { placed, backed, devices }: State): ExtendedClaim | undefined =>
   backed.size === 0 ? undefined : extendedClaimOn(placed, node, backed, devices);
 
-function readState(placed: PlacedPod, { devices, nowMs = 0 }: NodeSnapshot, waitMaxMs: number): State | "skip" | PodRefusal {
+function readState(placed: PlacedPod, snapshot: NodeSnapshot, { bindingMs, filterMs }: Timeouts): State | "skip" | PodRefusal {
+  const { devices, nowMs = 0, emulation = defaultEmulation } = snapshot;
   const { pod } = placed;
   const backed = backedResources(placed, devices);
   if (devices === undefined) return "skip";
@@ -153,7 +169,9 @@ function readState(placed: PlacedPod, { devices, nowMs = 0 }: NodeSnapshot, wait
   const [problem] = claims.flatMap((claim) => problemOf(claim, pod, devices) ?? []);
   if (problem !== undefined) return new PodRefusal(problem);
   const leftOver = backed.size === 0 ? undefined : devices.extendedClaim(pod.metadata?.uid ?? "");
-  return { claims, devices, allocations: new Map(), shared: undefined, backed, placed, leftOver, overdueMs: nowMs - waitMaxMs };
+  const stepsMax = filterMs > 0 && isGateOn("DRASchedulerFilterTimeout", emulation) ? filterMs * stepsPerMs : Number.POSITIVE_INFINITY;
+  const limits = { overdueMs: nowMs - bindingMs, stepsMax, emulation };
+  return { claims, devices, allocations: new Map(), shared: undefined, backed, placed, leftOver, ...limits };
 }
 
 /** Every claim is reserved for the pod; those without devices get theirs in the same write. */

@@ -5,8 +5,11 @@
 // ER2. Init containers that end take the devices of those that run later, and ask only for what is missing then.
 // Source: pkg/scheduler/framework/plugins/dynamicresources/extendeddynamicresources.go; KEP-5004.
 import { Quantity } from "@lenj/apimachinery";
+import { attempt } from "@lenj/base";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
 import type { DeviceView, NodeInfo, PlacedPod } from "../../core/node-snapshot.js";
+import { selectsDevice } from "./device-selector.js";
+import { devicesFor } from "./inventory.js";
 
 export const extendedClaimAnnotation = "resource.kubernetes.io/extended-resource-claim";
 const classPrefix = "deviceclass.resource.kubernetes.io/";
@@ -39,6 +42,20 @@ export function backedResources({ requests }: PlacedPod, devices: DeviceView | u
   if (devices === undefined) return names;
   for (const [name, amount] of requests.actual.scalars) if (amount > 0 && devices.classOfResource(name) !== undefined) names.add(name);
   return names;
+}
+
+/** For scoring: the node's devices of the resource's class, and how many of them are allocated. A selector that fails counts none. */
+export function countDevices(resource: string, node: NodeInfo, devices: DeviceView | undefined): readonly [taken: number, offered: number] {
+  const deviceClass = devices?.classOfResource(resource);
+  if (devices === undefined || deviceClass === undefined) return [0, 0];
+  const selectors = deviceClass.spec?.selectors ?? [];
+  const near = devices.slices().flatMap((slice) => devicesFor(node, slice));
+  const offered =
+    attempt(() =>
+      near.filter(({ driver, device }) => selectors.every(({ cel }) => selectsDevice(cel?.expression ?? "", driver, device))),
+    ) ?? [];
+  const used = new Set(devices.uses().map(({ device }) => device));
+  return [offered.filter(({ id }) => used.has(id)).length, offered.length];
 }
 
 /** What the node does not count itself; undefined: it counts everything. */

@@ -100,7 +100,7 @@ function isFor(node: SelectableNode, { nodeName, allNodes, nodeSelector }: Place
   return allNodes === true || (nodeSelector?.nodeSelectorTerms ?? []).some((term) => matchesNodeSelectorTerm(term, node));
 }
 
-function devicesFor(node: SelectableNode, slice: resourcev1.ResourceSlice): DeviceChoice[] {
+export function devicesFor(node: SelectableNode, slice: resourcev1.ResourceSlice): DeviceChoice[] {
   const { driver = "", pool, devices } = slice.spec ?? {};
   const name = pool?.name ?? "";
   return (devices ?? [])

@@ -1,9 +1,11 @@
 // Prefers nodes whose resources the pod brings closer to being used to the same degree.
 // Source: pkg/scheduler/framework/plugins/noderesources balanced_allocation.go.
+import { hasChange } from "@lenj/component-base/emulation";
 import { fieldsOf } from "../../config/configuration-fields.js";
 import { type Plugin, scoreMax } from "../../core/framework.js";
-import type { NodeInfo, PlacedPod } from "../../core/node-snapshot.js";
+import type { NodeSnapshot } from "../../core/node-snapshot.js";
 import { amountOf } from "../../core/pod-resources.js";
+import { supplyOf } from "../node-resources-fit/scoring-strategy.js";
 
 export const nodeResourcesBalancedAllocation = createBalancedAllocation(["cpu", "memory"]);
 
@@ -24,33 +26,32 @@ export function parseBalancedAllocation(args: unknown, path: string): Plugin {
   return createBalancedAllocation(names);
 }
 
-function createBalancedAllocation(resources: readonly string[]): Plugin {
+function createBalancedAllocation(resources: readonly string[]): Plugin<NodeSnapshot> {
   return {
     name: "NodeResourcesBalancedAllocation",
     weight: 1,
     isLocal: true,
     wakesOn: [],
     // Pods that ask for nothing do not change the balance.
-    preScore: ({ requests }) => (resources.every((name) => amountOf(requests.actual, name) === 0) ? "skip" : undefined),
-    // 75 where the pod changes nothing, more where it helps, and 50 at least.
-    score: (pod, node) => {
-      const gain = balance(pod, node, resources, 1) - balance(pod, node, resources, 0);
-      return scoreMax / 2 + Math.floor((scoreMax / 2 + gain) / 2);
+    preScore: ({ requests }, _, snapshot) => (resources.every((name) => amountOf(requests.actual, name) === 0) ? "skip" : snapshot),
+    score: ({ requests }, node, { devices, emulation }) => {
+      const [before, after]: [number[], number[]] = [[], []];
+      for (const name of resources) {
+        const wanted = amountOf(requests.actual, name);
+        const [taken, offered] = supplyOf(name, wanted, node, devices);
+        if (offered === 0) continue;
+        before.push(Math.min(1, taken / offered));
+        after.push(Math.min(1, (taken + wanted) / offered));
+      }
+      if (!hasChange("balanceScoresTheGain", emulation)) return balance(after);
+      // 75 where the pod changes nothing, more where it helps, and 50 at least.
+      return scoreMax / 2 + Math.floor((scoreMax / 2 + balance(after) - balance(before)) / 2);
     },
   };
 }
 
-/** Of the node with `count` of the pod on it: 50 to 100. */
-function balance({ requests }: PlacedPod, node: NodeInfo, resources: readonly string[], count: 0 | 1): number {
-  const shares: number[] = [];
-  for (const name of resources) {
-    const [wanted, offered] = [amountOf(requests.actual, name), amountOf(node.allocatable, name)];
-    // Special hardware matters only to pods that ask for it.
-    if (offered === 0 || (wanted === 0 && /\/|^hugepages-/.test(name))) continue;
-    shares.push(Math.min(1, (amountOf(node.requested, name) + count * wanted) / offered));
-  }
-  return Math.floor((1 - deviation(shares)) * scoreMax);
-}
+/** 50 to 100, from the share of each resource that is used. */
+const balance = (shares: readonly number[]): number => Math.floor((1 - deviation(shares)) * scoreMax);
 
 function deviation(shares: readonly number[]): number {
   const [first = 0, second = 0] = shares;

@@ -1,7 +1,7 @@
 import { fieldsOf } from "../../config/configuration-fields.js";
 import type { Plugin } from "../../core/framework.js";
+import type { DeviceView } from "../../core/node-snapshot.js";
 import { parseResources, podRequests } from "../../core/pod-resources.js";
-import { backedResources } from "../dynamic-resources/extended-resources.js";
 import { leastAllocated, parseStrategy, scoreResources } from "./scoring-strategy.js";
 
 /** The node has what the pod asks for; among those that do, the emptier one is better, unless another strategy is wanted. */
@@ -22,15 +22,14 @@ export function parseNodeResourcesFit(args: unknown, path: string): Plugin {
 export function createNodeResourcesFit(
   isIgnored: (resource: string) => boolean = () => false,
   strategy = leastAllocated,
-): Plugin<ReadonlySet<string> | undefined> {
+): Plugin<DeviceView | undefined> {
   return {
     name: "NodeResourcesFit",
     weight: 1,
     isLocal: true,
     wakesOn: ["NodeAdd", "NodeAllocatable", "PodDelete", "PodUpdate", "ResourceClaim"],
-    // Resources that devices are found for on nodes that do not count them.
-    preFilter: (pod, { devices }) => (pod.requests.actual.scalars.size === 0 ? undefined : backedResources(pod, devices)),
-    filter: ({ requests }, node, backed) => {
+    preFilter: (_, { devices }) => devices,
+    filter: ({ requests }, node, devices) => {
       const wanted = requests.actual;
       // Most nodes have room, and each is asked for each pod.
       if (
@@ -53,8 +52,9 @@ export function createNodeResourcesFit(
       check("cpu", wanted.milliCPU, node.allocatable.milliCPU, node.requested.milliCPU);
       check("memory", wanted.memoryBytes, node.allocatable.memoryBytes, node.requested.memoryBytes);
       check("ephemeral-storage", wanted.ephemeralBytes, node.allocatable.ephemeralBytes, node.requested.ephemeralBytes);
+      // Devices are found for a resource of a device class on nodes that do not count it.
       for (const [name, amount] of wanted.scalars)
-        if (!isIgnored(name) && !(backed?.has(name) === true && !node.allocatable.scalars.get(name)))
+        if (!isIgnored(name) && (node.allocatable.scalars.get(name) || devices?.classOfResource(name) === undefined))
           check(name, amount, node.allocatable.scalars.get(name) ?? 0, node.requested.scalars.get(name) ?? 0);
       return reasons.length === 0 ? undefined : { isResolvable, reasons };
     },
@@ -66,6 +66,7 @@ export function createNodeResourcesFit(
       const [wanted, offered] = [podRequests(pod).actual, parseResources(node.status?.allocatable)];
       return wanted.milliCPU <= offered.milliCPU && wanted.memoryBytes <= offered.memoryBytes;
     },
-    score: (pod, node) => scoreResources(pod, node, strategy),
+    preScore: (_pod, _nodes, { devices }) => devices,
+    score: (pod, node, devices) => scoreResources(pod, node, strategy, devices),
   };
 }

@@ -2,7 +2,9 @@
 // Source: pkg/scheduler/framework/plugins/noderesources.
 import { fieldsOf } from "../../config/configuration-fields.js";
 import { scoreMax } from "../../core/framework.js";
-import type { NodeInfo, PlacedPod } from "../../core/node-snapshot.js";
+import type { DeviceView, NodeInfo, PlacedPod } from "../../core/node-snapshot.js";
+import { amountOf } from "../../core/pod-resources.js";
+import { countDevices } from "../dynamic-resources/extended-resources.js";
 
 interface WeighedResource {
   readonly name: string;
@@ -32,8 +34,16 @@ const mostAllocated: ScoringStrategy = {
   scoreOf: (requested, allocatable) => Math.floor((Math.min(requested, allocatable) * scoreMax) / allocatable),
 };
 
+/** How much of a resource the node's pods have, and how much there is. Special hardware matters only to pods that ask for it. */
+export function supplyOf(name: string, wanted: number, node: NodeInfo, devices?: DeviceView): readonly [taken: number, offered: number] {
+  if (wanted === 0 && /\/|^hugepages-/.test(name)) return [0, 0];
+  const offered = amountOf(node.allocatable, name);
+  return offered === 0 ? countDevices(name, node, devices) : [amountOf(node.requested, name), offered];
+}
+
 /** The weighted average over the resources that the node has. */
-export function scoreResources({ requests }: PlacedPod, node: NodeInfo, { resources, scoreOf, skipsZero }: ScoringStrategy): number {
+export function scoreResources({ requests }: PlacedPod, node: NodeInfo, strategy: ScoringStrategy, devices?: DeviceView): number {
+  const { resources, scoreOf, skipsZero } = strategy;
   let [sum, weights] = [0, 0];
   for (const { name, weight } of resources) {
     const [wanted, taken, offered] =
@@ -41,11 +51,8 @@ export function scoreResources({ requests }: PlacedPod, node: NodeInfo, { resour
         ? [requests.scored.milliCPU, node.scored.milliCPU, node.allocatable.milliCPU]
         : name === "memory"
           ? [requests.scored.memoryBytes, node.scored.memoryBytes, node.allocatable.memoryBytes]
-          : name === "ephemeral-storage"
-            ? [requests.actual.ephemeralBytes, node.requested.ephemeralBytes, node.allocatable.ephemeralBytes]
-            : [requests.actual.scalars.get(name) ?? 0, node.requested.scalars.get(name) ?? 0, node.allocatable.scalars.get(name) ?? 0];
-    // Special hardware matters only to pods that ask for it.
-    if (offered === 0 || (wanted === 0 && /\/|^hugepages-/.test(name))) continue;
+          : [amountOf(requests.actual, name), ...supplyOf(name, amountOf(requests.actual, name), node, devices)];
+    if (offered === 0) continue;
     const score = scoreOf(wanted + taken, offered);
     if (skipsZero === true && score === 0) continue;
     sum += score * weight;

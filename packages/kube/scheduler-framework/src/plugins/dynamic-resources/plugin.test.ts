@@ -1,0 +1,59 @@
+import type { resourcev1 } from "@lenj/proto/k8s";
+import type { DeviceView, NodeSnapshot } from "../../core/node-snapshot.js";
+import { node, pod, reasonsOf, scoresOf, snapshotOf } from "../../testing/cluster.js";
+import { parseBalancedAllocation } from "../node-resources-balanced-allocation/node-resources-balanced-allocation.js";
+import { parseNodeResourcesFit } from "../node-resources-fit/node-resources-fit.js";
+import { parseDynamicResources } from "../waiting-time.js";
+
+const gpu = "example.com/gpu";
+const deviceClass = { metadata: { name: "gpu" }, spec: { selectors: [{ cel: { expression: 'device.driver == "gpu.example.com"' } }] } };
+const slice = (nodeName: string, count: number, driver = "gpu.example.com"): resourcev1.ResourceSlice => ({
+  metadata: { name: `${nodeName}-${driver}` },
+  spec: {
+    driver,
+    nodeName,
+    pool: { name: nodeName, generation: 1, resourceSliceCount: 1 },
+    devices: Array.from({ length: count }, (_, at) => ({ name: `d${at}` })),
+  },
+});
+
+function snapshotWith(
+  slices: readonly resourcev1.ResourceSlice[],
+  used: readonly string[],
+  claim?: resourcev1.ResourceClaim,
+): NodeSnapshot {
+  const devices: DeviceView = {
+    claim: () => claim,
+    deviceClass: () => deviceClass,
+    classOfResource: (resource) => (resource === gpu ? deviceClass : undefined),
+    extendedClaim: () => undefined,
+    slices: () => slices,
+    isInUse: (device) => used.includes(device),
+    uses: () => used.map((device) => ({ device })),
+    isPending: () => false,
+  };
+  return { ...snapshotOf([...new Set(slices.map(({ spec }) => spec?.nodeName ?? ""))].map((name) => node(name))), devices };
+}
+
+it("scores an extended resource by the node's devices of its class", () => {
+  const snapshot = snapshotWith([slice("a", 4), slice("b", 4), slice("b", 8, "net.example.com")], ["gpu.example.com/b/d0"]);
+  const user = pod({ requests: { cpu: "500m", [gpu]: "1" } });
+  const fit = parseNodeResourcesFit({ scoringStrategy: { type: "MostAllocated", resources: [{ name: gpu }] } }, "");
+  expect(scoresOf(fit, user, snapshot)).toEqual({ a: 25, b: 50 });
+  const balanced = parseBalancedAllocation({ resources: [{ name: "cpu" }, { name: gpu }] }, "");
+  expect(scoresOf(balanced, user, snapshot)).toEqual({ a: 68, b: 81 });
+  expect(scoresOf(balanced, user, { ...snapshot, emulation: { release: "1.35", gates: {} } })).toEqual({ a: 87, b: 100 });
+});
+
+it("ends the search for devices at filterTimeout", () => {
+  // The search tries each choice of three devices before it finds that too few are left.
+  const requests = [3, 8].map((count) => ({ name: `r${count}`, exactly: { deviceClassName: "gpu", count } }));
+  const snapshot = snapshotWith([slice("a", 10)], [], { metadata: { namespace: "default", name: "c" }, spec: { devices: { requests } } });
+  const user = pod({ spec: { resourceClaims: [{ name: "c", resourceClaimName: "c" }] } });
+  const reasonAt = (filterTimeout: string, release = "1.36"): unknown =>
+    reasonsOf(parseDynamicResources({ filterTimeout }, "args"), user, { ...snapshot, emulation: { release, gates: {} } })["a"];
+  expect(reasonAt("1ms")).toEqual(["node a: timed out trying to allocate devices"]);
+  expect(reasonAt("1ms", "1.35")).toEqual(["timed out trying to allocate devices"]);
+  for (const enough of ["10s", "0s"]) expect(reasonAt(enough)).toEqual(["cannot allocate all claims"]);
+  expect(() => reasonAt("-1s")).toThrow();
+});
