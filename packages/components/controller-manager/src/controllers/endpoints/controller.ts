@@ -9,12 +9,10 @@ import { objectName, parseObjectName, resources } from "@lenj/client";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
-import { hasEndpointChanged, selectsPods } from "../endpointslice/endpoint.js";
+import { selectsPods } from "../endpointslice/endpoint.js";
+import { enqueuePodChanges } from "../endpointslice/pod-changes.js";
 import { TriggerTimes } from "../endpointslice/trigger-times.js";
 import { isLeaderLock, planEndpointsWrite } from "./plan.js";
-
-/** Changes of many pods of one Service are taken together. */
-const BATCH_MS = 50;
 
 export function createEndpointsController(context: ControllerContext): Controller {
   const services = context.informers.informer<corev1.Service>(resources.services);
@@ -23,11 +21,6 @@ export function createEndpointsController(context: ControllerContext): Controlle
   const triggerTimes = new TriggerTimes();
   const selects = (service: corev1.Service, pod: corev1.Pod): boolean =>
     selectsPods(service) && compileLabelMap(service.spec?.selector).matches(pod.metadata?.labels);
-  const servicesOf = (pod: corev1.Pod): readonly string[] =>
-    services.lister
-      .list(pod.metadata?.namespace)
-      .filter((service) => selects(service, pod))
-      .map(objectName);
   const loop = defineController(context, {
     name: "endpoint",
     component: "endpoint-controller",
@@ -35,11 +28,8 @@ export function createEndpointsController(context: ControllerContext): Controlle
     apiVersion: "v1",
     kind: "Service",
     workers: context.config.concurrentEndpointSyncs,
-    watches: [
-      watch(services, itself),
-      watch(pods, servicesOf, { predicate: hasEndpointChanged, batchMs: BATCH_MS }),
-      watch(endpoints, itself, { predicate: (_, after) => after === undefined }),
-    ],
+    retriesMax: 15,
+    watches: [watch(services, itself), watch(pods), watch(endpoints, itself, { predicate: (_, after) => after === undefined })],
     observe: (name) => {
       const service = services.lister.getByKey(name);
       const existing = endpoints.lister.getByKey(name);
@@ -55,6 +45,7 @@ export function createEndpointsController(context: ControllerContext): Controlle
       if (isSuccess && service !== undefined && selectsPods(service)) triggerTimes.onPublished(service, selected);
     },
   });
+  enqueuePodChanges(pods, services, loop);
   endpoints.addHandler({
     onAdd: (object, isInInitialList) => {
       if (isInInitialList && !isLeaderLock(object)) loop.queue.add(objectName(object));

@@ -35,6 +35,8 @@ export function createEndpointSliceMirroringController(context: ControllerContex
     apiVersion: "v1",
     kind: "Endpoints",
     workers: context.config.mirroringConcurrentServiceEndpointSyncs,
+    retryDelay: { baseMs: 1_000, maxMs: 100_000 },
+    retriesMax: 15,
     watches: [watch(endpoints, itself), watch(services, itself), watch(slices, (slice) => (isMirror(slice) ? [nameOf(slice)] : []))],
     observe: (name) => ({
       object: endpoints.lister.getByKey(name) ?? { metadata: parseObjectName(name) },

@@ -1,4 +1,4 @@
-import { resources } from "@lenj/client";
+import { apiErrorFromBody, intercept, resources } from "@lenj/client";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
 import { startTestCluster, type TestCluster } from "../../testing/test-cluster.js";
 import { createEndpointsController } from "../endpoints/controller.js";
@@ -60,19 +60,25 @@ describe("endpoint slices and endpoints of a Service", () => {
     await cluster.close();
   });
 
-  it("lose an unready pod as soon as it ends", async () => {
+  it("keep an unready pod that ends, until the next reconcile", async () => {
     const cluster = await start();
     const setStatus = async (status: corev1.PodStatus): Promise<void> => {
       const key = { namespace: "shop", name: "a" };
       await cluster.client.patch(resources.pods, key, { type: "merge", body: { status } }, { subresource: "status" });
-      await cluster.pass(1_000);
+      await cluster.pass(2_000);
     };
     await cluster.client.create(resources.services, service);
     await cluster.client.seed(resources.pods, pod("a", "10.1.0.1"));
     await setStatus({ conditions: [{ type: "Ready", status: "False" }] });
     expect(addressesOf(cluster)).toEqual(["10.1.0.1"]);
     await setStatus({ phase: "Failed" });
-    expect(addressesOf(cluster)).toEqual([]);
+    const key = { namespace: "shop", name: "a" };
+    await cluster.client.patch(resources.pods, key, { type: "merge", body: { metadata: { labels: { tier: "front" } } } });
+    await cluster.pass(10_000);
+    expect(addressesOf(cluster)).toEqual(["10.1.0.1"]);
+    await cluster.client.seed(resources.pods, pod("b", "10.1.0.2"));
+    await cluster.pass(1_000);
+    expect(addressesOf(cluster)).toEqual(["10.1.0.2"]);
     await cluster.close();
   });
 
@@ -176,7 +182,7 @@ it("a slice lists a pod only once its node exists, and keeps its name meanwhile"
     { message: "Error updating Endpoint Slices for Service shop/web: skipping Pod a for Service shop/web: Node n1 Not Found" },
   ]);
   await client.create(resources.nodes, { metadata: { name: "n1" } });
-  await cluster.pass(1_000);
+  await cluster.pass(8_000);
   expect(slicesOf(cluster)).toMatchObject([{ metadata: { name }, endpoints: [{ addresses: ["10.1.0.1"] }] }]);
   await cluster.close();
 });
@@ -189,5 +195,25 @@ it("says why a Service has no topology aware hints, also if no slice changes", a
   await client.patch(resources.services, { namespace: "shop", name: "web" }, { type: "merge", body });
   await pass(1_000);
   expect(client.objects(resources.events)).toMatchObject([{ reason: "TopologyAwareHintsDisabled" }]);
+  await close();
+});
+
+it("retries a slice after 1, 2, 4 seconds and so on, 15 times", async () => {
+  const attemptsMs: number[] = [];
+  const { client, pass, close } = await startTestCluster({
+    controllers: [createEndpointSliceController],
+    between: (inner, clock) =>
+      intercept(inner, {
+        unary: (request) => {
+          if (request.verb !== "create" || request.resource.resource !== "endpointslices") return request.send(inner);
+          attemptsMs.push(clock.monotonicMs());
+          return Promise.reject(apiErrorFromBody(403, ""));
+        },
+      }),
+  });
+  await client.create(resources.services, service);
+  await pass(9_000_000);
+  const gaps = attemptsMs.slice(1).map((atMs, position) => (atMs - (attemptsMs[position] ?? 0)) / 1_000);
+  expect(gaps).toEqual([1, 2, 4, 8, 16, 32, 64, 128, 256, 512, 1_000, 1_000, 1_000, 1_000, 1_000]);
   await close();
 });

@@ -6,15 +6,15 @@ import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
 import { isSameJSON } from "../../core/canonical-json.js";
-import { addNodeIndex } from "../../observe/index-names.js";
-import { hasEndpointChanged, selectsPods } from "./endpoint.js";
+import { selectsPods } from "./endpoint.js";
 import { MANAGED_BY, MANAGED_BY_LABEL, planSliceWrites, SERVICE_NAME_LABEL } from "./plan.js";
+import { enqueuePodChanges } from "./pod-changes.js";
 import { processorShares, wantsTopologyHints } from "./topology-hints.js";
 import { TriggerTimes } from "./trigger-times.js";
 
 const BY_SERVICE = "service";
-/** Changes of many pods of one Service are taken together. */
-const BATCH_MS = 50;
+/** So that two controllers which undo each other's writes do not flood the API server. */
+const SLICE_BATCH_MS = 1_000;
 /** Nodes come and go in numbers. */
 const SHARE_BATCH_MS = 1_000;
 
@@ -24,29 +24,24 @@ export function createEndpointSliceController(context: ControllerContext): Contr
   const nodes = context.informers.informer<corev1.Node>(resources.nodes);
   const slices = context.informers.informer<discoveryv1.EndpointSlice>(resources.endpointSlices);
   slices.addIndex(BY_SERVICE, (slice) => [serviceNameOf(slice)]);
-  const podsOf = addNodeIndex(pods);
   const triggerTimes = new TriggerTimes();
   /** Services whose endpoints have topology aware hints. */
   const hinted = new Set<string>();
-  const servicesOf = (pod: corev1.Pod): readonly string[] =>
-    services.lister
-      .list(pod.metadata?.namespace)
-      .filter(({ spec }) => spec?.selector !== undefined && compileLabelMap(spec.selector).matches(pod.metadata?.labels))
-      .map(objectName);
-  return defineController(context, {
+  const loop = defineController(context, {
     name: "endpoint_slice",
     component: "endpoint-slice-controller",
     resource: resources.services,
     apiVersion: "v1",
     kind: "Service",
     workers: context.config.concurrentServiceEndpointSyncs,
+    retryDelay: { baseMs: 1_000, maxMs: 1_000_000 },
+    retriesMax: 15,
     watches: [
       watch(services, itself),
-      watch(pods, servicesOf, { predicate: hasEndpointChanged, batchMs: BATCH_MS }),
+      watch(pods),
       // Somebody else's write to one of our slices must be undone.
-      watch(slices, (slice) => (isManaged(slice) ? [serviceNameOf(slice)] : [])),
-      // Pods are left out while their node is missing. As upstream, a new zone label shows only at the Service's next reconcile.
-      watch(nodes, (node) => podsOf(objectName(node)).flatMap(servicesOf), { predicate: (before) => before === undefined }),
+      watch(slices, (slice) => (isManaged(slice) ? [serviceNameOf(slice)] : []), { batchMs: SLICE_BATCH_MS }),
+      // As upstream, a node that was missing, or a new zone label, shows only at the Service's next reconcile.
       watch(nodes, () => services.lister.list().filter(wantsTopologyHints).map(objectName), {
         predicate: hasOtherShare,
         batchMs: SHARE_BATCH_MS,
@@ -84,6 +79,8 @@ export function createEndpointSliceController(context: ControllerContext): Contr
       if (isSuccess) triggerTimes.onPublished(object, selected);
     },
   });
+  enqueuePodChanges(pods, services, loop);
+  return loop;
 }
 
 const isManaged = ({ metadata }: discoveryv1.EndpointSlice): boolean => metadata?.labels?.[MANAGED_BY_LABEL] === MANAGED_BY;

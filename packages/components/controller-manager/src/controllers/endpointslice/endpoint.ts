@@ -2,7 +2,6 @@
 import { defined } from "@lenj/base";
 import { isPodFinished, lastingContainers } from "@lenj/client/object-state";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
-import { isSameJSON } from "../../core/canonical-json.js";
 import { isPodReady } from "../../core/pod-state.js";
 
 const ZONE_LABEL = "topology.kubernetes.io/zone";
@@ -99,22 +98,6 @@ export function resolveTargetPort(port: corev1.ServicePort, pod: corev1.Pod): nu
     if (match !== undefined) return match.containerPort;
   }
   return undefined;
-}
-
-/** Whether a pod's change can be seen in its endpoints. Upstream overlooks the phase, and so keeps an unready pod that has ended. */
-export function hasEndpointChanged(before: corev1.Pod | undefined, after: corev1.Pod | undefined): boolean {
-  if (before === undefined || after === undefined) return true;
-  const relevant = ({ metadata, spec, status }: corev1.Pod) => ({
-    labels: metadata?.labels,
-    isTerminating: metadata?.deletionTimestamp !== undefined,
-    node: spec?.nodeName,
-    hostname: spec?.hostname,
-    subdomain: spec?.subdomain,
-    phase: status?.phase,
-    ips: status?.podIPs ?? status?.podIP,
-    ready: status?.conditions?.find((condition) => condition.type === "Ready")?.status,
-  });
-  return !isSameJSON(relevant(before), relevant(after));
 }
 
 export type AddressType = "IPv4" | "IPv6";

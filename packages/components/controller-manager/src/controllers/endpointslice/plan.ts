@@ -113,6 +113,7 @@ export function planSliceWrites({
       ...remove.map(write("delete", "it has no endpoint of the Service left")),
     ],
     events,
+    ...(skippedText !== undefined && { problem: skippedText }),
     hasHints: hintProblems.includes(""),
   };
 }
