@@ -1,5 +1,6 @@
 import { type ApiClient, resources } from "@lenj/client";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
+import { isPodReady } from "../../core/pod-state.js";
 import { startTestCluster, type TestCluster, type TestClusterOptions } from "../../testing/test-cluster.js";
 import { createNodeLifecycleController } from "./controller.js";
 
@@ -145,4 +146,25 @@ describe("node lifecycle controller", () => {
     expect([unready(cluster), evicting(cluster)]).toEqual([["n0", "n1"], []]);
     await cluster.close();
   });
+});
+
+it("marks a pod that is bound to a node which is not ready, and leaves the node's other pods alone", async () => {
+  const { client, pass, close } = await start({ n0: "a", n1: "a" });
+  const podOn = (name: string, nodeName?: string): corev1.Pod => ({
+    metadata: { namespace: "default", name },
+    spec: { containers: [{ name: "main", image: "web:1" }], ...(nodeName && { nodeName }) },
+    status: { conditions: [{ type: "Ready", status: "True" }] },
+  });
+  await client.seed(resources.pods, podOn("early", "n0"), podOn("late"));
+  await pass(1_000);
+  const body = { status: { conditions: [{ type: "Ready", status: "False" }] } };
+  await client.patch(resources.nodes, { name: "n0" }, { type: "strategic", body }, { subresource: "status" });
+  await pass(1_000);
+  const binding = { apiVersion: "v1", kind: "Binding", metadata: { namespace: "default", name: "late" }, target: { name: "n0" } };
+  await client.create(resources.pods, binding, { name: "late", subresource: "binding" });
+  await client.seed(resources.pods, podOn("elsewhere", "n1"));
+  await pass(1_000);
+  const marked = client.objects<corev1.Pod>(resources.pods).filter((pod) => !isPodReady(pod));
+  expect(marked.map(({ metadata }) => metadata?.name)).toEqual(["late"]);
+  await close();
 });

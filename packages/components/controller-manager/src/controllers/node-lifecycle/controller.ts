@@ -8,10 +8,10 @@ import { isReady } from "@lenj/client/object-state";
 import { Counter } from "@lenj/component-base/metrics";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
-import type { Controller, ControllerContext } from "../../controller-context.js";
+import { type Controller, type ControllerContext, joinControllers } from "../../controller-context.js";
 import { addNodeIndex } from "../../observe/index-names.js";
 import { type Evictions, planNode } from "./plan.js";
-import { planNodeWrites } from "./writes.js";
+import { needsMark, planMarks, planNodeWrites } from "./writes.js";
 import { EvictionLimiter, evictionRate, isAllDisrupted, isExcluded, type Zone, zoneLabelOf, zoneOf, zoneStates } from "./zones.js";
 
 const NODE = { apiVersion: "v1", kind: "Node" };
@@ -20,6 +20,42 @@ const LEASE_NAMESPACE = "kube-node-lease";
 const readyOf = ({ status }: corev1.Node): corev1.NodeCondition | undefined => status?.conditions?.find(({ type }) => type === "Ready");
 
 export function createNodeLifecycleController(context: ControllerContext): Controller {
+  return joinControllers("node_lifecycle", [createNodeMonitor(context), createNewcomerMarker(context)]);
+}
+
+/** Marks a pod as not ready when it arrives on a node that is not ready. */
+function createNewcomerMarker(context: ControllerContext): Controller {
+  const nodes = context.informers.informer<corev1.Node>(resources.nodes);
+  const pods = context.informers.informer<corev1.Pod>(resources.pods);
+  const loop = defineController(context, {
+    apiVersion: "v1",
+    kind: "Pod",
+    name: "node_lifecycle_controller_pods",
+    component: "node-controller",
+    resource: resources.pods,
+    watches: [watch(pods), watch(nodes)],
+    observe: (name) => {
+      const object = pods.lister.getByKey(name);
+      const node = nodes.lister.getByKey(object?.spec?.nodeName ?? "");
+      return object && node && readyOf(node) && !isReady(node) ? { object } : undefined;
+    },
+    plan: ({ object }) => planMarks([object], formatTime(context.clock.wallMs())),
+  });
+  const onArrival = (pod: corev1.Pod): void => {
+    if (needsMark(pod)) loop.queue.add(objectName(pod));
+  };
+  pods.addHandler({
+    onAdd: (pod, isInInitialList) => {
+      if (!isInInitialList) onArrival(pod);
+    },
+    onUpdate: (before, pod) => {
+      if (before.spec?.nodeName !== pod.spec?.nodeName) onArrival(pod);
+    },
+  });
+  return loop;
+}
+
+function createNodeMonitor(context: ControllerContext): Controller {
   const { clock, config, logger } = context;
   const nodes = context.informers.informer<corev1.Node>(resources.nodes);
   const leases = context.informers.informer<coordinationv1.Lease>(resources.leases, { namespace: LEASE_NAMESPACE });

@@ -52,9 +52,18 @@ export function planNodeWrites({ object: node, isSilent, evictions, pods, nowMs 
       because: "its beta labels differ from the stable ones",
     });
   }
-  const stillReady = pods.filter((pod) => (readyCondition(pod)?.status ?? "False") !== "False");
+  const marks = planMarks(pods, now);
+  return { ...marks, actions: [...actions, ...(marks.actions ?? [])] };
+}
+
+/** A pod without the condition does not get one. */
+export const needsMark = (pod: corev1.Pod): boolean => (readyCondition(pod)?.status ?? "False") !== "False";
+
+/** Marks the pods as not ready. */
+export function planMarks(pods: readonly corev1.Pod[], now: string): Plan {
+  const stillReady = pods.filter(needsMark);
   return {
-    actions: [...actions, ...stillReady.map((pod) => markNotReady(pod, now))],
+    actions: stillReady.map((pod) => markNotReady(pod, now)),
     // While the API server is unreachable, every node seems silent.
     outcomeEvents: stillReady.map(
       (object): PlannedEvent => ({

@@ -1,6 +1,6 @@
 // Tells kubelets how long they may keep secrets and config maps: the longer, the more nodes there are.
 // Source: pkg/controller/ttl/ttl_controller.go.
-import { objectName, resources } from "@lenj/client";
+import { resources } from "@lenj/client";
 import { defineController, itself, type Plan, watch } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
@@ -16,49 +16,28 @@ const steps = [
   { min: 1_800, max: Number.POSITIVE_INFINITY, seconds: 300 },
 ] as const;
 
-export function ttlSeconds(nodeCount: number, current: number | undefined): number {
-  const fitting = fittingSteps(nodeCount);
-  return (fitting.find(({ seconds }) => seconds === current) ?? fitting[0])?.seconds ?? 0;
-}
-
-const fittingSteps = (nodeCount: number): (typeof steps)[number][] => steps.filter(({ min, max }) => min <= nodeCount && nodeCount <= max);
-
 export function createNodeTTLController(context: ControllerContext): Controller {
   const nodes = context.informers.informer<corev1.Node>(resources.nodes);
-  let nodeCount = 0;
-  nodes.addHandler({ onAdd: () => void (nodeCount += 1), onDelete: () => void (nodeCount -= 1) });
-  const wantedFor = (node: corev1.Node): number => {
-    const text = node.metadata?.annotations?.[TTL_ANNOTATION];
-    return ttlSeconds(nodeCount, text === undefined ? undefined : Number(text));
-  };
-  let seenSteps = "";
-  /** A node more or less matters to the others only where it brings the cluster to another step. */
-  const onSize = (): readonly string[] => {
-    const now = fittingSteps(nodeCount)
-      .map(({ seconds }) => seconds)
-      .join();
-    if (now === seenSteps) return [];
-    seenSteps = now;
-    return nodes.lister
-      .list()
-      .filter((node) => node.metadata?.annotations?.[TTL_ANNOTATION] !== String(wantedFor(node)))
-      .map(objectName);
-  };
+  let [nodeCount, position] = [0, 0];
+  const stepNow = (): (typeof steps)[number] => steps[position] ?? steps[0];
+  nodes.addHandler({
+    onAdd: () => void (position += Number(++nodeCount > stepNow().max)),
+    onDelete: () => void (position -= Number(--nodeCount < stepNow().min)),
+  });
   return defineController(context, {
     apiVersion: "v1",
     kind: "Node",
     name: "ttlcontroller",
     component: "ttl-controller",
     resource: resources.nodes,
+    workers: 5,
+    // As upstream, a node gets a new value only with its next change.
     watches: [
-      watch(nodes, itself, {
-        predicate: (_, after) => after !== undefined && after.metadata?.annotations?.[TTL_ANNOTATION] !== String(wantedFor(after)),
-      }),
-      watch(nodes, onSize, { predicate: (before, after) => before === undefined || after === undefined, batchMs: 1_000 }),
+      watch(nodes, itself, { predicate: (_, after) => after?.metadata?.annotations?.[TTL_ANNOTATION] !== String(stepNow().seconds) }),
     ],
     observe: (name) => {
       const object = nodes.lister.getByKey(name);
-      return object === undefined ? undefined : { object, seconds: wantedFor(object) };
+      return object === undefined ? undefined : { object, seconds: stepNow().seconds };
     },
     plan: planNodeTTL,
   });

@@ -1,19 +1,9 @@
 import { resources } from "@lenj/client";
 import { startTestCluster } from "../../testing/test-cluster.js";
 import { planTokenExpiry } from "../token-cleaner/controller.js";
-import { createNodeTTLController, planNodeTTL, ttlSeconds } from "./controller.js";
+import { createNodeTTLController, planNodeTTL } from "./controller.js";
 
-describe("ttlSeconds()", () => {
-  it.each([
-    [3, undefined, 0],
-    [95, 0, 0],
-    [95, 15, 15],
-    [101, 0, 15],
-    [5_000, 15, 300],
-  ])("for %i nodes that had %p it is %i", (count, current, seconds) => {
-    expect(ttlSeconds(count, current)).toBe(seconds);
-  });
-
+describe("planNodeTTL()", () => {
   it("is written only when it changed", () => {
     expect(planNodeTTL({ object: { metadata: { name: "n", annotations: { "node.alpha.kubernetes.io/ttl": "0" } } }, seconds: 0 })).toEqual(
       {},
@@ -41,5 +31,27 @@ it("restores a node's annotation", async () => {
   await client.patch(resources.nodes, { name: "n" }, { type: "merge", body: { metadata: { annotations: null } } });
   await pass(2_000);
   expect(client.objects(resources.nodes)[0]?.metadata?.annotations).toEqual({ "node.alpha.kubernetes.io/ttl": "0" });
+  await close();
+});
+
+it("gives a node the TTL of the cluster's size with the node's next change", async () => {
+  const { client, pass, close } = await startTestCluster({ controllers: [createNodeTTLController] });
+  const ttlOf = async (name: string): Promise<unknown> =>
+    (await client.get(resources.nodes, { name })).metadata?.annotations?.["node.alpha.kubernetes.io/ttl"];
+  const change = async (name: string, label: string): Promise<void> => {
+    await client.patch(resources.nodes, { name }, { type: "merge", body: { metadata: { labels: { label } } } });
+    await pass(2_000);
+  };
+  await client.seed(resources.nodes, { metadata: { name: "first" } });
+  await pass(2_000);
+  await client.seed(resources.nodes, ...Array.from({ length: 100 }, (_, at) => ({ metadata: { name: `n${at}` } })));
+  for (let round = 0; round < 10; round++) await pass(2_000);
+  expect([await ttlOf("first"), await ttlOf("n99")]).toEqual(["0", "15"]);
+  for (let at = 0; at < 11; at++) await client.delete(resources.nodes, { name: `n${at}` });
+  await change("first", "90-nodes");
+  expect(await ttlOf("first")).toBe("15");
+  await client.delete(resources.nodes, { name: "n11" });
+  await change("first", "89-nodes");
+  expect(await ttlOf("first")).toBe("0");
   await close();
 });
