@@ -7,6 +7,7 @@ import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import { type Controller, type ControllerContext, joinControllers } from "../../controller-context.js";
 import { planClaim } from "./claim-plan.js";
+import { RECYCLER_PREFIX, type Recycling } from "./recycler.js";
 import { planVolume } from "./volume-plan.js";
 
 const DEFAULT_CLASS = ["storageclass.kubernetes.io/is-default-class", "storageclass.beta.kubernetes.io/is-default-class"];
@@ -24,6 +25,9 @@ export function createPersistentVolumeBinder(context: ControllerContext): Contro
   const isWaiting = ({ spec, status }: corev1.PersistentVolumeClaim): boolean => !spec?.volumeName && status?.phase !== "Bound";
   const claimNameOf = ({ spec }: corev1.PersistentVolume): string =>
     objectName({ metadata: { namespace: spec?.claimRef?.namespace, name: spec?.claimRef?.name ?? "" } });
+
+  const usersOf = ({ namespace, name }: Pick<corev1.ObjectReference, "namespace" | "name"> = {}): corev1.Pod[] =>
+    pods.lister.list(namespace).filter((pod) => !isPodFinished(pod) && claimNamesOf(pod).some(({ claim }) => claim === name));
 
   const binder = defineController(context, {
     apiVersion: "v1",
@@ -52,22 +56,14 @@ export function createPersistentVolumeBinder(context: ControllerContext): Contro
     observe: (name) => {
       const object = claims.lister.getByKey(name);
       if (object === undefined) return undefined;
-      const { namespace, name: claimName = "" } = object.metadata ?? {};
       return {
         object,
         volumes: volumes.lister.list(),
         classNamed: (wanted: string) => classes.lister.get(undefined, wanted),
         defaultClass: defaultClass()?.metadata?.name,
         waitingPods: isWaiting(object)
-          ? pods.lister
-              .list(namespace)
-              .filter(
-                (pod) =>
-                  !pod.spec?.nodeName &&
-                  !isPodFinished(pod) &&
-                  !pod.metadata?.deletionTimestamp &&
-                  claimNamesOf(pod).some(({ claim }) => claim === claimName),
-              )
+          ? usersOf(object.metadata)
+              .filter((pod) => !pod.spec?.nodeName && !pod.metadata?.deletionTimestamp)
               .map(({ metadata }) => metadata?.name ?? "")
           : [],
       };
@@ -90,10 +86,18 @@ export function createPersistentVolumeBinder(context: ControllerContext): Contro
           .filter((volume) => claimNameOf(volume) === objectName(claim))
           .map(objectName),
       ]),
+      watch(pods, ({ metadata: { name = "" } = {} }) => (name.startsWith(RECYCLER_PREFIX) ? [name.slice(RECYCLER_PREFIX.length)] : []), {
+        predicate: (_, after) => after !== undefined && isPodFinished(after) && after.metadata?.deletionTimestamp === undefined,
+      }),
     ],
     observe: async (name, signal) => {
       const object = volumes.lister.getByKey(name);
-      return object === undefined ? undefined : { object, claim: await claimOf(object, signal) };
+      if (object === undefined) return undefined;
+      const recycling = (): Recycling => ({
+        recycler: pods.lister.get("default", RECYCLER_PREFIX + name),
+        users: usersOf(object.spec?.claimRef),
+      });
+      return { object, claim: await claimOf(object, signal), recycling };
     },
     plan: planVolume,
   });

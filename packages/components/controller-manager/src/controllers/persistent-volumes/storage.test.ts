@@ -157,6 +157,30 @@ describe("claims and volumes", () => {
     expect(volumes()).toEqual([]);
   });
 
+  it("recycles a released volume with a pod, and tries again if the pod fails", async () => {
+    await start(volume("used", "5Gi", { persistentVolumeReclaimPolicy: "Recycle" }), claim("a", "1Gi", { storageClassName: "" }));
+    const { client, pass } = cluster;
+    const end = async (phase: string): Promise<void> => {
+      const body = { status: { phase } };
+      await client.patch(resources.pods, key("recycler-for-used"), { type: "merge", body }, { subresource: "status" });
+      await pass(1_000);
+    };
+    await client.delete(resources.persistentVolumeClaims, key("a"));
+    await pass(500);
+    expect(client.objects(resources.pods)).toMatchObject([
+      {
+        spec: {
+          activeDeadlineSeconds: 150,
+          volumes: expect.arrayContaining([{ name: "vol", hostPath: { path: "/data/used", type: "" } }]),
+        },
+      },
+    ]);
+    await end("Failed");
+    expect(volumes()).toEqual(["used Failed a"]);
+    await end("Succeeded");
+    expect([volumes(), client.objects(resources.pods)]).toEqual([["used Available -"], []]);
+  });
+
   it("binds a reserved volume of another class", async () => {
     await start(volume("mine", "5Gi", { claimRef: key("a") }), claim("a", "1Gi", { storageClassName: "fast" }));
     expect([claimNamed("a")?.status?.phase, volumes()]).toEqual(["Bound", ["mine Bound a"]]);

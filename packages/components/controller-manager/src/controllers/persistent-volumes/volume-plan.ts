@@ -1,20 +1,22 @@
 // In which phase a PersistentVolume is, and what happens when its claim is gone. Pure.
 //
-// PV1. Nobody's data is thrown away here: what was provisioned is deleted by its provisioner, and the data of the rest is kept.
+// PV1. Nobody's data is thrown away here: what was provisioned is deleted by its provisioner, and a pod empties what is recycled.
 // Source: pkg/controller/volume/persistentvolume/pv_controller.go syncVolume.
 import { boundByController, provisionedBy } from "@lenj/api/volume-matching";
 import { resources } from "@lenj/client";
-import type { Plan, PlannedEvent } from "@lenj/controller-runtime";
+import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
 import { changed } from "../../core/changed.js";
+import { planRecycling, type Recycling } from "./recycler.js";
 
 export interface ObservedVolume {
   readonly object: corev1.PersistentVolume;
   /** The very claim that the volume names; undefined: it does not exist any more. */
   readonly claim: corev1.PersistentVolumeClaim | undefined;
+  readonly recycling: () => Recycling;
 }
 
-export function planVolume({ object: volume, claim }: ObservedVolume): Plan {
+export function planVolume({ object: volume, claim, recycling }: ObservedVolume): Plan {
   const { metadata, spec, status } = volume;
   const inPhase = (phase: corev1.PersistentVolumePhase, message?: string, events: readonly PlannedEvent[] = []): Plan =>
     status?.phase === phase ? {} : { status: () => ({ phase, message }), outcomeEvents: events };
@@ -23,27 +25,31 @@ export function planVolume({ object: volume, claim }: ObservedVolume): Plan {
   const isProvisioned = metadata?.annotations?.[provisionedBy] !== undefined;
   const isUnwanted = claim?.spec?.volumeName !== undefined && claim.spec.volumeName !== metadata?.name;
   if (claim !== undefined && !isUnwanted) return claim.spec?.volumeName ? inPhase("Bound") : { events: modeMismatch(volume, claim) };
-  if (isUnwanted && !(isProvisioned && spec.persistentVolumeReclaimPolicy === "Delete")) {
-    const chosen = metadata?.annotations?.[boundByController] !== undefined;
-    const change = {
-      ...(chosen && { metadata: { annotations: { [boundByController]: null } } }),
-      spec: { claimRef: chosen ? null : { uid: null } },
-    };
-    const because = `its PVC is bound to the volume ${claim?.spec?.volumeName ?? ""}`;
-    return { actions: [{ verb: "update", resource: resources.persistentVolumes, object: changed(volume, change), because }] };
-  }
+  if (isUnwanted && !(isProvisioned && spec.persistentVolumeReclaimPolicy === "Delete"))
+    return { actions: [unbinding(volume, `its PVC is bound to the volume ${claim?.spec?.volumeName ?? ""}`)] };
   if (status?.phase !== "Released" && status?.phase !== "Failed") return inPhase("Released");
   const policy = spec.persistentVolumeReclaimPolicy ?? "Retain";
   // A storage driver deletes its volumes, whoever made them.
-  const hasDeleter = isProvisioned || (policy === "Delete" && spec.csi !== undefined);
+  const hasDeleter = policy === "Delete" && (isProvisioned || spec.csi !== undefined);
   if (policy === "Retain" || hasDeleter) return {};
   const fail = (reason: string, message: string): Plan => inPhase("Failed", message, [{ type: "Warning", reason, message }]);
-  if (policy === "Recycle") return fail("VolumeFailedRecycle", "No recycler plugin found for the volume!");
+  if (policy === "Recycle")
+    return planRecycling(volume, recycling(), unbinding(volume, "it was recycled"), (message) => fail("VolumeFailedRecycle", message));
   const problem = deletionProblem(volume);
   if (problem !== undefined) return fail("VolumeFailedDelete", problem);
   if (metadata?.deletionTimestamp !== undefined) return {};
   const because = "its PVC is gone, and its reclaim policy is Delete";
   return { actions: [{ verb: "delete", resource: resources.persistentVolumes, object: volume, because }] };
+}
+
+/** A volume that a user reserved for a claim stays reserved for that name. */
+function unbinding(volume: corev1.PersistentVolume, because: string): Action {
+  const chosen = volume.metadata?.annotations?.[boundByController] !== undefined;
+  const change = {
+    ...(chosen && { metadata: { annotations: { [boundByController]: null } } }),
+    spec: { claimRef: chosen ? null : { uid: null } },
+  };
+  return { verb: "update", resource: resources.persistentVolumes, object: changed(volume, change), because };
 }
 
 /**
