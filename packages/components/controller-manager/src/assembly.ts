@@ -2,9 +2,10 @@
 //
 // Owns:  informers, identities and controllers; close() ends them, work first.
 // Not:   the client (its maker closes it), who leads (see main.ts).
-import { type Clock, kubernetesRelease, type Logger, type Random, TaskGroup, whenAborted } from "@lenj/base";
+import { type Clock, type Logger, type Random, TaskGroup, whenAborted } from "@lenj/base";
 import type { FailingReconcile, JournalReader } from "@lenj/base/journal";
-import { type ApiClient, type DiscoveryClient, InformerFactory } from "@lenj/client";
+import { type ApiClient, type DiscoveryClient, InformerFactory, limitRate } from "@lenj/client";
+import { defaultEmulation } from "@lenj/component-base/emulation";
 import type { QueueMetrics } from "@lenj/controller-runtime";
 import type { Registry } from "prom-client";
 import type { ControllerManagerConfig } from "./config.js";
@@ -55,7 +56,7 @@ export function createControllerManager(
   selection: readonly string[] = ["*"],
 ): ControllerManager & { readonly journal: JournalReader<FailingReconcile>; unsynced(): readonly string[] } {
   const { client, clientOf, discovery, clock, random, logger, queueMetrics, metrics, volumeFolders, notary } = ports;
-  const informers = new InformerFactory({ client, clock, random, logger });
+  const informers = new InformerFactory({ client: limitRate(client, config.requestRate, clock), clock, random, logger });
   const identities = new Identities({ clock, random, logger }, client, clientOf);
   const context: Omit<ControllerContext, "client" | "recorder"> = {
     informers,
@@ -64,7 +65,7 @@ export function createControllerManager(
     random,
     logger,
     config,
-    emulation: ports.emulation ?? { release: kubernetesRelease, gates: {} },
+    emulation: ports.emulation ?? defaultEmulation,
     timeZone: ports.timeZone,
     queueMetrics,
     metrics,
@@ -80,7 +81,7 @@ export function createControllerManager(
     journal: failureJournal(() => controllers, clock),
     unsynced: () => informers.unsynced(),
     start: () => {
-      controllers = createControllers((account) => ({ ...context, ...identities.of(account) }), selection);
+      controllers = createControllers((account, rate) => ({ ...context, ...identities.of(account, rate) }), selection);
       informers.start();
       for (const controller of controllers) controller.start();
       for (const { failed } of controllers) watchdogs.run("controller watchdog", (signal) => failureOf(failed, signal));

@@ -1,5 +1,9 @@
+import type { RequestRate } from "@lenj/client";
+
 /** Decided settings of the controllers; times in milliseconds. */
 export interface ControllerManagerConfig {
+  /** Of each controller, and of all informers together. Undefined: no limit. */
+  readonly requestRate?: RequestRate | undefined;
   readonly concurrentDeploymentSyncs: number;
   readonly concurrentReplicaSetSyncs: number;
   readonly concurrentRCSyncs: number;

@@ -1,4 +1,5 @@
 // Names of the controllers, how they are chosen by --controllers, and as whom they work. Names, aliases and accounts are upstream's.
+import type { RequestRate } from "@lenj/client";
 import { Gauge } from "@lenj/component-base/metrics";
 import type { Controller, ControllerContext, ControllerFactory } from "./controller-context.js";
 import { createBootstrapSigner } from "./controllers/bootstrap-signer/controller.js";
@@ -55,6 +56,8 @@ interface RegistryEntry {
   /** The service account in kube-system whose rights it needs; undefined: those of the controller-manager itself. */
   readonly account?: string;
   readonly create: ControllerFactory;
+  /** By how much its client's limit exceeds the configured one. */
+  readonly rateFactors?: RequestRate;
   /** False: the settings leave it nothing to do. */
   readonly isConfigured?: (context: ControllerContext) => boolean;
 }
@@ -261,10 +264,23 @@ export const controllerRegistry: readonly RegistryEntry[] = [
     alias: "svm",
     account: "storage-version-migrator-controller",
     create: createStorageVersionMigrator,
+    rateFactors: { qps: 20, burst: 100 },
   },
   { name: "resourcequota-controller", alias: "resourcequota", account: "resourcequota-controller", create: createResourceQuotaController },
-  { name: "namespace-controller", alias: "namespace", account: "namespace-controller", create: createNamespaceController },
-  { name: "garbage-collector-controller", alias: "garbagecollector", account: "generic-garbage-collector", create: createGarbageCollector },
+  {
+    name: "namespace-controller",
+    alias: "namespace",
+    account: "namespace-controller",
+    create: createNamespaceController,
+    rateFactors: { qps: 20, burst: 100 },
+  },
+  {
+    name: "garbage-collector-controller",
+    alias: "garbagecollector",
+    account: "generic-garbage-collector",
+    create: createGarbageCollector,
+    rateFactors: { qps: 2, burst: 1 },
+  },
 ];
 
 /** As whom a controller works; undefined: as the controller-manager. */
@@ -286,9 +302,9 @@ export function unknownControllers(selection: readonly string[]): string[] {
   return selection.filter((entry) => !known.has(entry.replace(/^-/, "")));
 }
 
-/** `selection`: "*" for all, "name" to add, "-name" to leave out. `contextOf`: what a controller of that account is given. */
+/** `selection`: "*" for all, "name" to add, "-name" to leave out. `contextOf`: what a controller of that account and request rate is given. */
 export function createControllers(
-  contextOf: (account: string | undefined) => ControllerContext,
+  contextOf: (account: string | undefined, rate?: RequestRate) => ControllerContext,
   selection: readonly string[],
 ): Controller[] {
   const isSelected = ({ name, alias }: RegistryEntry): boolean => {
@@ -296,7 +312,10 @@ export function createControllers(
     return selection.includes("*") || selection.includes(name) || selection.includes(alias);
   };
   const running = controllerRegistry.filter((entry) => isSelected(entry) && (entry.isConfigured?.(contextOf(entry.account)) ?? true));
-  const { metrics } = contextOf(undefined);
+  const {
+    metrics,
+    config: { requestRate: rate },
+  } = contextOf(undefined);
   if (metrics !== undefined) {
     const started = new Gauge({
       name: "running_managed_controllers",
@@ -306,5 +325,7 @@ export function createControllers(
     });
     for (const { alias } of running) started.set({ name: alias, manager: "kube-controller-manager" }, 1);
   }
-  return running.map((entry) => entry.create(contextOf(entry.account)));
+  return running.map(({ create, account, rateFactors: { qps, burst } = { qps: 1, burst: 1 } }) =>
+    create(contextOf(account, rate && { qps: rate.qps * qps, burst: rate.burst * burst })),
+  );
 }

@@ -1,12 +1,15 @@
 // Flags of the controller-manager, named and defaulted like kube-controller-manager's.
 import { readFileSync } from "node:fs";
 import { isIPv4 } from "node:net";
+import { requestRateOf } from "@lenj/client";
 import { boolFlag, durationFlag, type FlagValues, floatFlag, intFlag, listFlag, stringFlag, validateTLSFiles } from "@lenj/component-base";
 import { type ControllerManagerConfig, defaultConfig } from "./config.js";
 import { unknownControllers } from "./controller-registry.js";
 
 export const flags = {
   kubeconfig: stringFlag("Path to the kubeconfig for the api-server"),
+  "kube-api-qps": floatFlag("Requests per second of each controller; 0 is no limit, or 20 if --kube-api-burst is set", 0),
+  "kube-api-burst": intFlag("Requests that each controller may send at once under --kube-api-qps; 0 is 30", 0),
   controllers: listFlag("Controllers to run: '*' all on by default, 'foo' on, '-foo' off", ["*"]),
   "bind-address": stringFlag("Address on which to serve health and metrics", "0.0.0.0"),
   "secure-port": intFlag("Port on which to serve HTTPS; 0 serves nothing", 10257),
@@ -138,6 +141,7 @@ export function validateOptions(options: ControllerManagerOptions): string[] {
     { cert: "tls-cert-file", key: "tls-private-key-file" },
   );
   if (options.kubeconfig === "") problems.push("--kubeconfig is required");
+  if (options.kubeApiBurst < 0) problems.push("--kube-api-burst must not be negative");
   if (options.securePort < 0 || options.securePort > 65535)
     problems.push(`--secure-port ${options.securePort} must be between 0 and 65535, inclusive`);
   if (options.leaderElectLeaseDuration <= options.leaderElectRenewDeadline)
@@ -176,6 +180,7 @@ export function validateOptions(options: ControllerManagerOptions): string[] {
 
 export function configOf(options: ControllerManagerOptions): ControllerManagerConfig {
   return Object.freeze({
+    requestRate: requestRateOf(options.kubeApiQps, options.kubeApiBurst, { qps: 20, burst: 30 }),
     concurrentDeploymentSyncs: options.concurrentDeploymentSyncs,
     concurrentReplicaSetSyncs: options.concurrentReplicasetSyncs,
     concurrentRCSyncs: options.concurrentRcSyncs,

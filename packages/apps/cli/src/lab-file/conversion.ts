@@ -63,9 +63,9 @@ export const describeLowPort = (port: number): string =>
 const wiringFlags =
   /^(bind-address|advertise-address|secure-port|listen-.*|etcd-servers|data-dir|service-cluster-ip-range|cluster-cidr|node-ip)$/;
 
-/** Flags for diagnostics and client rate limits, and values that a lab has anyway. */
+/** Flags for diagnostics and the rate of events, and values that a lab has anyway. */
 const harmlessFlags = settingsPattern(
-  "(profiling|contention-profiling|logging-format|vmodule|kube-api-(qps|burst)|event-(qps|burst))=.*",
+  "(profiling|contention-profiling|logging-format|vmodule|event-(qps|burst))=.*",
   "(enable-hostpath-provisioner|enable-aggregator-routing)=true",
   "bind-address=(0.0.0.0|127.0.0.1)",
   "cluster-cidr=10.244.0.0/16",
@@ -148,6 +148,7 @@ export class Conversion {
   addFlag(component: string, flag: string, value: string, onHost: (path: string) => string | undefined = () => undefined): boolean {
     const isOwnKey = flag.startsWith("service-account-") && onHost(value) !== undefined;
     if (!isOwnKey && harmlessFlags.test(`${flag}=${value}`)) return true;
+    if (component === "kubelet" && /^kube-api-(qps|burst)$/.test(flag)) return true;
     if (wiringFlags.test(flag) || !this.host.honoursFlag(component, flag, value)) return false;
     // An audit log that the host would not see goes to the API server's own log.
     const used = isPathFlag(flag) && value !== "-" ? (onHost(value) ?? (flag === "audit-log-path" ? "-" : undefined)) : value;

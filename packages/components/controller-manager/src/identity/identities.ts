@@ -1,7 +1,7 @@
 // As whom the controllers write: each under its service account, or all under the name of the controller-manager.
 //
 // Owns:  the events of each identity.
-import { type ApiClient, EventSink } from "@lenj/client";
+import { type ApiClient, EventSink, limitRate, type RequestRate } from "@lenj/client";
 import type { ControllerContext } from "../controller-context.js";
 
 type Identity = Pick<ControllerContext, "client" | "recorder">;
@@ -24,7 +24,9 @@ export class Identities {
     this.#clientOf = clientOf ?? (() => own);
   }
 
-  of(account: string | undefined): Identity {
+  /** With a rate, each call gives a new identity, whose requests and events share one limit. */
+  of(account: string | undefined, rate?: RequestRate): Identity {
+    if (rate !== undefined) return this.#identityOf(limitRate(this.of(account).client, rate, this.#ports.clock));
     if (account === undefined) return this.#own;
     const known = this.#known.get(account);
     if (known !== undefined) return known;
