@@ -45,6 +45,10 @@ describe("parseCronSchedule()", () => {
     expect(() => parseCronSchedule(text)).toThrow(message);
   });
 
+  it("misses a run, as upstream does, if the search passes a month that begins with a change of clocks", () => {
+    expect(runs("0 0 29 2 *", "1900-01-01T00:00:00Z", 2, "Asia/Kolkata")).toEqual(["1904-02-28T18:38"]);
+  });
+
   it("knows the world's time zones", () => {
     expect(["Asia/Pyongyang", "Etc/UTC", "Mars/Olympus", ""].map(isTimeZone)).toEqual([true, true, false, false]);
   });

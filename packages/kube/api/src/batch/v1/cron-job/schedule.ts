@@ -1,12 +1,15 @@
 // Cron schedules: what an expression means, and when it is due next in a time zone. Pure.
 //
 // CS1. Time goes on while clocks are set: an hour that is skipped has no runs, one that comes twice has them twice.
+// CS2. The search takes the same steps as upstream's, which can miss a run where clocks are set at midnight.
 // Source: github.com/robfig/cron/v3 (what the fields may hold, and its texts).
 
 import { parseDurationNs } from "@lenj/apimachinery";
 import { attempt } from "@lenj/base";
 
 const MINUTE_MS = 60_000;
+const HOUR_MS = 60 * MINUTE_MS;
+const DAY_MS = 24 * HOUR_MS;
 /** A date that does not come in five years (30 February) never does. */
 const SEARCH_YEARS = 5;
 
@@ -62,25 +65,85 @@ export function parseCronSchedule(text: string, timeZone?: string): CronSchedule
     Field,
     Field,
   ];
-  const read = localTimeReader(timeZone);
-  const isDay = (local: LocalTime): boolean => {
-    const [byDay, byWeekday] = [day.values.has(local.day), weekday.values.has(local.weekday)];
+  const toWall = wallClockOf(timeZone);
+  const units = unitsOf({ minute, hour, day, month, weekday }, toWall);
+  return { next: (afterMs) => search(floor(afterMs, 1_000) + 1_000, units, (atMs) => new Date(toWall(atMs))) };
+}
+
+const floor = (atMs: number, unitMs: number): number => Math.floor(atMs / unitMs) * unitMs;
+
+function unitsOf({ minute, hour, day, month, weekday }: Record<keyof typeof bounds, Field>, toWall: (atMs: number) => number): Unit[] {
+  const isDay = (local: Date): boolean => {
+    const [byDay, byWeekday] = [day.values.has(local.getUTCDate()), weekday.values.has(local.getUTCDay())];
     return day.isAny || weekday.isAny ? byDay && byWeekday : byDay || byWeekday;
   };
-  return {
-    next: (afterMs) => {
-      let atMs = (Math.floor(afterMs / MINUTE_MS) + 1) * MINUTE_MS;
-      const yearMax = read(atMs).year + SEARCH_YEARS;
-      for (let local = read(atMs); local.year <= yearMax; local = read(atMs)) {
-        if (!month.values.has(local.month)) atMs = startOfDay(atMs, daysInMonth(local) - local.day + 1, read);
-        else if (!isDay(local)) atMs = startOfDay(atMs, 1, read);
-        else if (!hour.values.has(local.hour)) atMs += (60 - local.minute) * MINUTE_MS;
-        else if (!minute.values.has(local.minute)) atMs += MINUTE_MS;
-        else return atMs;
-      }
-      return undefined;
+  const read = (atMs: number): Date => new Date(toWall(atMs));
+  // A wall time that is skipped or comes twice gets the offset that Go gives it.
+  const fromWall = (wallMs: number): number => wallMs - offsetAt(wallMs - offsetAt(wallMs));
+  const offsetAt = (atMs: number): number => toWall(atMs) - atMs;
+  const midnightOf = (atMs: number): number => floor(toWall(atMs), DAY_MS);
+  return [
+    {
+      isDue: (local) => month.values.has(local.getUTCMonth() + 1),
+      start: (atMs) => fromWall(new Date(midnightOf(atMs)).setUTCDate(1)),
+      next: (atMs) => fromWall(read(atMs).setUTCMonth(read(atMs).getUTCMonth() + 1)),
+      isFirst: (local) => local.getUTCMonth() === 0,
     },
+    {
+      isDue: isDay,
+      start: (atMs) => fromWall(midnightOf(atMs)),
+      next(atMs) {
+        const nextMs = fromWall(toWall(atMs) + DAY_MS);
+        const hours = read(nextMs).getUTCHours();
+        return nextMs + (hours > 12 ? 24 - hours : -hours) * HOUR_MS;
+      },
+      isFirst: (local) => local.getUTCDate() === 1,
+    },
+    {
+      isDue: (local) => hour.values.has(local.getUTCHours()),
+      start: (atMs) => fromWall(floor(toWall(atMs), HOUR_MS)),
+      next: (atMs) => atMs + HOUR_MS,
+      isFirst: (local) => local.getUTCHours() === 0,
+    },
+    {
+      isDue: (local) => minute.values.has(local.getUTCMinutes()),
+      start: (atMs) => floor(atMs, MINUTE_MS),
+      next: (atMs) => atMs + MINUTE_MS,
+      isFirst: (local) => local.getUTCMinutes() === 0,
+    },
+    {
+      isDue: (local) => local.getUTCSeconds() === 0,
+      start: (atMs) => atMs,
+      next: (atMs) => atMs + MINUTE_MS - read(atMs).getUTCSeconds() * 1_000,
+      isFirst: () => true,
+    },
+  ];
+}
+
+/** One field of a schedule, from months to seconds. `local` has the wall clock in its UTC fields. */
+interface Unit {
+  isDue(local: Date): boolean;
+  start(atMs: number): number;
+  next(atMs: number): number;
+  /** Whether a larger unit has just begun. */
+  isFirst(local: Date): boolean;
+}
+
+function search(fromMs: number, units: readonly Unit[], read: (atMs: number) => Date): number | undefined {
+  let [atMs, local, hasMoved] = [fromMs, read(fromMs), false];
+  const yearMax = local.getUTCFullYear() + SEARCH_YEARS;
+  const reach = (unit: Unit): boolean => {
+    while (!unit.isDue(local)) {
+      const nextMs = unit.next(hasMoved ? atMs : unit.start(atMs));
+      // A whole day that a zone skips would be tried for ever.
+      atMs = hasMoved && nextMs <= atMs ? atMs + DAY_MS : nextMs;
+      [local, hasMoved] = [read(atMs), true];
+      if (unit.isFirst(local)) return false;
+    }
+    return true;
   };
+  while (local.getUTCFullYear() <= yearMax) if (units.every(reach)) return atMs;
+  return undefined;
 }
 
 function every(text: string): CronSchedule {
@@ -120,37 +183,16 @@ function parseNumber(text: string, { min = 0, names = [] }: Partial<Bounds>): nu
   return Number(text);
 }
 
-interface LocalTime {
-  readonly year: number;
-  readonly month: number;
-  readonly day: number;
-  readonly weekday: number;
-  readonly hour: number;
-  readonly minute: number;
-}
-
-type LocalTimeReader = (atMs: number) => LocalTime;
-
-function localTimeReader(timeZone: string | undefined): LocalTimeReader {
-  const ofUTC = (atMs: number): LocalTime => {
-    const date = new Date(atMs);
-    return {
-      year: date.getUTCFullYear(),
-      month: date.getUTCMonth() + 1,
-      day: date.getUTCDate(),
-      weekday: date.getUTCDay(),
-      hour: date.getUTCHours(),
-      minute: date.getUTCMinutes(),
-    };
-  };
-  if (timeZone === undefined) return ofUTC;
+/** From a time in whole seconds to what the zone's clocks show, as if that were UTC. */
+function wallClockOf(timeZone: string | undefined): (atMs: number) => number {
+  if (timeZone === undefined) return (atMs) => atMs;
   const numeric = "numeric" as const;
-  const fields = { year: numeric, month: numeric, day: numeric, hour: numeric, minute: numeric };
+  const fields = { year: numeric, month: numeric, day: numeric, hour: numeric, minute: numeric, second: numeric };
   const format = new Intl.DateTimeFormat("en-US", { timeZone, hourCycle: "h23", ...fields });
   return (atMs) => {
     const parts = new Map(format.formatToParts(atMs).map(({ type, value }) => [type, Number(value)]));
     const of = (type: Intl.DateTimeFormatPartTypes): number => parts.get(type) ?? 0;
-    return ofUTC(Date.UTC(of("year"), of("month") - 1, of("day"), of("hour"), of("minute")));
+    return Date.UTC(of("year"), of("month") - 1, of("day"), of("hour"), of("minute"), of("second"));
   };
 }
 
@@ -168,19 +210,4 @@ export function isTZDatabaseName(name: string): boolean {
   if (canonical.toLowerCase() === name.toLowerCase()) return canonical === name;
   // Intl does not tell how an alias is spelled. Only one has a word in capitals.
   return name === "NZ-CHAT" || !/[A-Z]{4}/.test(name);
-}
-
-function daysInMonth({ year, month }: LocalTime): number {
-  return new Date(Date.UTC(year, month, 0)).getUTCDate();
-}
-
-/** The first minute of the day that comes `days` after this one, also where clocks are set in between. */
-function startOfDay(atMs: number, days: number, read: LocalTimeReader): number {
-  const sinceMidnightMs = (time: LocalTime): number => (time.hour * 60 + time.minute) * MINUTE_MS;
-  const nextMs = atMs - sinceMidnightMs(read(atMs)) + days * 1440 * MINUTE_MS;
-  const local = read(nextMs);
-  // An hour late or early, as clocks were put forward or back.
-  if (local.hour >= 12) return nextMs + (1440 * MINUTE_MS - sinceMidnightMs(local));
-  const midnightMs = nextMs - sinceMidnightMs(local);
-  return read(midnightMs).day === local.day ? midnightMs : nextMs;
 }
