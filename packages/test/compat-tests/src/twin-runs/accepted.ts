@@ -10,6 +10,15 @@ export interface Accepted {
 export const accepted: readonly Accepted[] = [
   // Lenj has its own descriptions of fields, in OpenAPI and in the columns of a Table.
   { kind: /^Table\.columnDefinitions\.description: differs/, row: "Discovery, OpenAPI and responses have" },
+  // Such as a change to ExternalName of a Service that was created through its status, and so has no cluster IP.
+  { kind: /^response (PUT|PATCH) \*\.code: 0 upstream/, row: "panics" },
 ];
+
+/** What is masked before the comparison although upstream repeats it, and the row that allows that. */
+export const masked: Readonly<Record<string, string>> = {
+  "withoutGoValues in normalize.ts": "They quote objects as the API shows them",
+  "idleFieldWarning in normalize.ts": "Creating an object that no controller acts on",
+  "auditHeadersOf in audit-log.ts": "A patch that is not JSON",
+};
 
 export const isAccepted = (difference: Difference): boolean => accepted.some(({ kind }) => kind.test(difference.kind));

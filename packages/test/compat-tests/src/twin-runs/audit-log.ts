@@ -1,13 +1,27 @@
+import { randomUUID } from "node:crypto";
 import { closeSync, openSync, readSync } from "node:fs";
 import { StringDecoder } from "node:string_decoder";
 import { getOrInsert } from "@lenj/base";
-import type { Fields } from "./scenario.js";
+import type { Fields, Request } from "./scenario.js";
 
 export const auditPolicy = {
   apiVersion: "audit.k8s.io/v1",
   kind: "Policy",
-  rules: [{ level: "Request", users: ["admin"] }],
+  // The last rule is for requests that fail before their user is known.
+  rules: [
+    { level: "Request", users: ["admin"] },
+    { level: "None", userGroups: ["system:authenticated", "system:unauthenticated", "system:masters"] },
+    { level: "Request" },
+  ],
 };
+
+const lostPrefix = "lost-";
+/** For a request without a response. */
+export const unauditedID = "none";
+
+/** Upstream cannot write an event whose request object is not JSON. Such a request brings an ID by which `take` knows not to wait for it. */
+export const auditHeadersOf = ({ method, body }: Request): Record<string, string> =>
+  method === "PATCH" && body === undefined ? { "audit-id": lostPrefix + randomUUID() } : {};
 
 /** Follows an API server's audit log. */
 export class AuditLog {
@@ -23,6 +37,7 @@ export class AuditLog {
 
   /** The entries of one request, once its last one is written. */
   take(auditID: string): Fields[] | undefined {
+    if (auditID === unauditedID) return [];
     for (let size: number; (size = readSync(this.#file, this.#buffer)) > 0;) {
       const lines = (this.#rest + this.#decoder.write(this.#buffer.subarray(0, size))).split("\n");
       this.#rest = lines.pop() ?? "";
@@ -30,9 +45,11 @@ export class AuditLog {
         getOrInsert(this.#entries, String(entry["auditID"]), () => []).push(entry);
     }
     const entries = this.#entries.get(auditID);
-    if (entries?.at(-1)?.["stage"] !== "ResponseComplete") return undefined;
+    const [first, last] = [entries?.[0]?.["stage"], entries?.at(-1)?.["stage"]];
+    if (first === undefined || (first === "RequestReceived" && last !== "ResponseComplete" && !auditID.startsWith(lostPrefix)))
+      return undefined;
     this.#entries.delete(auditID);
-    return entries;
+    return auditID.startsWith(lostPrefix) ? entries?.slice(0, 1) : entries;
   }
 
   close(): void {

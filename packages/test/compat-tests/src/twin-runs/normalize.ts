@@ -31,6 +31,7 @@ export class Normalizer {
   readonly #namespace: string;
   readonly #uids = new Map<string, string>();
   readonly #hashes = new Map<string, string>();
+  readonly #texts = new Map<string, string>();
 
   /** A UID stands for its object and for how many had that name before. A template's hash stands for its order of appearance. */
   constructor(namespace: string, { histories }: Witness) {
@@ -44,9 +45,15 @@ export class Normalizer {
       const { kind, metadata } = events[0]?.object ?? {};
       for (const [index, value] of [...uids].entries()) this.#uids.set(value, `$uid(${kind} ${this.text(metadata?.name ?? "")} ${index})`);
     }
+    this.#texts.clear();
   }
 
+  /** Most texts come many times, as the keys of objects do. */
   text(text: string): string {
+    return getOrInsert(this.#texts, text, () => this.#replace(text));
+  }
+
+  #replace(text: string): string {
     let result = text.replaceAll(this.#namespace, () => "$ns");
     for (const [hash, name] of this.#hashes) result = result.replaceAll(hash, () => name);
     return (
@@ -62,6 +69,9 @@ export class Normalizer {
         .replace(/(duplicate nodePort: \{\w+ )\d+/, "$1*")
         // The position of a webhook depends on the configurations that other scenarios add.
         .replace(/(round_\d_index_)\d+/, "$1*")
+        // Upstream visits fields and versions in the order of a Go map, and reports the first that fails.
+        .replace(/\.(unknown|metadata\.Name): field not declared in schema/, "*: field not declared in schema")
+        .replace(/(failed to convert merged object at version )[^:]+/, "$1*")
         .replace(/selfType\d+/g, "selfType")
         .replace(/csi-[0-9a-f]{64}/, "csi-*")
         .replace(/X509SHA256=\w+/, "X509SHA256=*")
@@ -77,7 +87,9 @@ export class Normalizer {
     if (Array.isArray(value)) return this.#list(value, key);
     if (!isRecord(value)) return value;
     const fields = withoutAges(value["reason"] === "Invalid" && isRecord(value["details"]) ? withoutGoValues(value) : value);
-    return Object.fromEntries(Object.entries(fields).map(([name, member]) => [this.text(name), this.value(member, name)]));
+    const result: Record<string, unknown> = {};
+    for (const name in fields) result[this.text(name)] = this.value(fields[name], name);
+    return result;
   }
 
   #list(list: readonly unknown[], key: string): unknown {
@@ -126,7 +138,8 @@ function sorted<T>(items: readonly T[]): T[] {
 /** Values with the same name, such as the pods of a ReplicaSet, are numbered in the order of their content. */
 export function keyed(entries: readonly (readonly [string, unknown])[]): Fields {
   const result: Record<string, unknown> = {};
-  for (const [name, value] of sorted(entries)) {
+  const isUnique = new Set(entries.map(([name]) => name)).size === entries.length;
+  for (const [name, value] of isUnique ? entries.toSorted(([a], [b]) => compareStrings(a, b)) : sorted(entries)) {
     let key = name;
     for (let number = 2; key in result; number++) key = `${name} #${number}`;
     result[key] = value;

@@ -2,9 +2,8 @@
 import { once } from "node:events";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
-import { text } from "node:stream/consumers";
 import { createAuthority, issueCertificate } from "@lenj/component-base/pki";
-import type { APIObject } from "./connection.js";
+import { type APIObject, textOf } from "./connection.js";
 import { type Fields, post, type Request } from "./scenario.js";
 import { sharedGroup } from "./scenarios/custom-resources.js";
 import { namespaceIn, type Witness } from "./witness.js";
@@ -42,7 +41,7 @@ export async function startWebhook(witnesses: ReadonlyMap<string, Witness>): Pro
   };
   // A client that reuses a connection while the server closes it would fail its request.
   const server = createServer({ ...certificate, keepAliveTimeout: 0 }, (request, response) => {
-    text(request)
+    textOf(request)
       .then((content) =>
         response.setHeader("content-type", "application/json").end(respond(/\w+/.exec(request.url ?? "")?.[0] ?? "", content)),
       )

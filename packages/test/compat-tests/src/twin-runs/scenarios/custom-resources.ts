@@ -1,7 +1,7 @@
 // Custom resources with several versions. Most scenarios share two CRDs, because each new CRD costs a server much time.
-import { type Fields, get, patch, post, type Request, remove } from "../scenario.js";
+import { type Fields, get, type Operation, patch, post, type Request, remove } from "../scenario.js";
 import type { Family } from "./dice.js";
-import { create, type Kind, pathOf } from "./objects.js";
+import { collectionOf, create, type Kind, pathOf } from "./objects.js";
 import { scaleMoves } from "./subresources.js";
 import { hold, verbMoves } from "./verbs.js";
 
@@ -76,8 +76,14 @@ export const customResources: Family = {
     const name = dice.pick("Widget", "Gadget");
     const kind = (): Kind => customKind(name, dice.pick("v1", "v1", "v2", "v2", "v3"));
     const first = create(kind(), "a", dice.pick<Fields>({}, hold, { spec: { replicas: null } }));
-    const verb = (): ReturnType<typeof dice.moves> => dice.moves(1, ...verbMoves(dice, kind()));
-    return { setup: [], operations: [first, ...dice.moves(8, verb, verb, verb, () => dice.moves(1, ...scaleMoves(dice, kind())))] };
+    const move = (movesOf: typeof verbMoves) => (): Operation[] => {
+      const target = kind();
+      // A write is first tried on the cached object, which waits for the conversion webhook. A list waits until the cache has it.
+      const wait = name === "Gadget" ? [get(`${collectionOf(target)}?labelSelector=none`)] : [];
+      return [...wait, ...dice.moves(1, ...movesOf(dice, target))];
+    };
+    const verb = move(verbMoves);
+    return { setup: [], operations: [first, ...dice.moves(8, verb, verb, verb, move(scaleMoves))] };
   },
 };
 

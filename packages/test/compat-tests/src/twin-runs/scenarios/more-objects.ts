@@ -34,7 +34,7 @@ export const moreKinds: readonly Kind[] = [
   kindOf("autoscaling/v1", "HorizontalPodAutoscaler", {
     base: kinds.autoscaler.base,
     changes: specs({ minReplicas: 2 }, { targetCPUUtilizationPercentage: 50 }),
-    status: { desiredReplicas: 2, currentReplicas: 1 },
+    status: { desiredReplicas: 2, currentReplicas: 1, currentCPUUtilizationPercentage: 5 },
   }),
   kindOf("rbac.authorization.k8s.io/v1", "ClusterRoleBinding", {
     isClusterScoped,

@@ -117,7 +117,7 @@ export const mistakes: Family = {
       { fieldManager: dice.pick("", "%01", "m".repeat(129)) },
       { fieldValidation: dice.pick("strict", "Ignore") },
       { force: dice.pick(true, false) },
-      { timeout: "30s" },
+      { timeout: dice.pick("30s", "x") },
     );
     const operation = (): unknown =>
       dice.pick<unknown>(
