@@ -27,6 +27,8 @@ export const ruleGates = {
   InPlacePodLevelResourcesVerticalScaling: true,
   /** Init containers other than sidecars can be resized. */
   InPlacePodVerticalScalingInitContainers: true,
+  /** A Job may name its controller, and the transitions of its status are validated. */
+  JobManagedBy: true,
   /** Names of admission objects that end in ".static.k8s.io" are rejected, instead of getting a warning. */
   ManifestBasedAdmissionControlConfig: false,
   /** The `matchLabelKeys` of a spread constraint are merged into its selector. */
@@ -39,6 +41,8 @@ export const ruleGates = {
   MutablePodResourcesForSuspendedJobs: true,
   /** Where a suspended Job's pods run may change even if the Job has run before. */
   MutableSchedulingDirectivesForSuspendedJobs: true,
+  /** The annotation for the cost of a pod's deletion is validated. */
+  PodDeletionCost: true,
   /** A pod's own limits give it requests. */
   PodLevelResources: true,
   /** A pod's own requests and limits complete each other when it is created. */

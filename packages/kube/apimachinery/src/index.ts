@@ -36,10 +36,11 @@ export { queryBoolean } from "./query/query-boolean.js";
 export { formatMicroTime, formatTime, type RequestContext } from "./resource/context.js";
 export {
   beforeCreate,
-  beforeCreateInSteps,
   completeAsRead,
   ensureNamespace,
   initializeNewObject,
+  prepareCreate,
+  validateCreateInSteps,
   wipeSystemMetadata,
 } from "./resource/create.js";
 export type * from "./resource/declaration.js";
@@ -63,7 +64,7 @@ export {
   isReadyForRemoval,
   validateDeleteOptions,
 } from "./resource/delete.js";
-export { beforeUpdate, beforeUpdateInSteps } from "./resource/update.js";
+export { beforeUpdate, prepareUpdate, validateUpdateInSteps } from "./resource/update.js";
 export { defineVersion, replaceContent } from "./resource/version.js";
 export { stringifyExactJSON } from "./schema/exact-json.js";
 export { parseJSON } from "./schema/json-text.js";

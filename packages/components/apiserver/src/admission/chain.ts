@@ -1,5 +1,5 @@
 // Runs the admission plugins over one write: first all that may change the object, later all that only judge.
-import { isStatusError, newInternalError } from "@lenj/apimachinery";
+import { type FieldError, isStatusError, newInternalError } from "@lenj/apimachinery";
 import type { AdmissionAttributes, AdmissionPlugin, MutatingAttributes } from "./ports.js";
 
 export class AdmissionChain {
@@ -12,6 +12,13 @@ export class AdmissionChain {
   /** Lets plugins change the object in place. Throws StatusError for a rejection. */
   admit(attributes: MutatingAttributes): Promise<void> {
     return this.#run(attributes, (plugin) => plugin.admit?.(attributes));
+  }
+
+  /** What plugins add to the kind's own validation. */
+  async check(attributes: AdmissionAttributes): Promise<FieldError[]> {
+    const errors: FieldError[] = [];
+    await this.#run(attributes, (plugin) => plugin.check?.(attributes)?.then((found) => void errors.push(...found)));
+    return errors;
   }
 
   /** Asks plugins about the final object. Throws StatusError for a rejection. */

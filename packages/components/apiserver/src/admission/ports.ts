@@ -1,4 +1,5 @@
 // What the write handlers ask of admission. Plugins live beside this file, one each.
+import type { FieldError } from "@lenj/apimachinery";
 import type { Clock, Random } from "@lenj/base";
 import type { Emulation } from "@lenj/component-base/emulation";
 import type { AuditNotes } from "../audit/notes.js";
@@ -48,8 +49,11 @@ export interface MutatingAttributes extends AdmissionAttributes {
   readonly isReinvocation: boolean;
   /** Lets all plugins see the object once more, because it changed after some of them had seen it. */
   requestReinvocation(): void;
-  /** Puts `next`, of the same kind, in place of the object: unknown fields pruned, defaults set. `object` stays the same reference. */
-  replaceObject(next: KubeObject): void;
+  /**
+   * Puts `next`, of the same kind, in place of the object: unknown fields pruned, defaults set. `object` stays the same reference.
+   * Returns whether that counts as a change.
+   */
+  replaceObject(next: KubeObject): boolean;
 }
 
 /**
@@ -62,6 +66,8 @@ export interface AdmissionPlugin {
   readonly name: string;
   handles(operation: AdmissionOperation): boolean;
   admit?(attributes: MutatingAttributes): void | Promise<void>;
+  /** For rules of a kind that need other objects or the authorizer. The errors come first in the rejection by the kind's own validation. */
+  check?(attributes: AdmissionAttributes): Promise<FieldError[]> | undefined;
   validate?(attributes: AdmissionAttributes): void | Promise<void>;
 }
 

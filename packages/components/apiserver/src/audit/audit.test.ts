@@ -79,6 +79,11 @@ describe("the audit log", () => {
     ]);
   });
 
+  it("has one event for a request that fails before its user is known", async () => {
+    await audited("[{ level: Metadata }]").request("GET", `${path}?timeout=x`);
+    expect(events).toMatchObject([{ stage: "ResponseStarted", user: {}, responseStatus: { code: 400 } }]);
+  });
+
   it("tells of a watch when it begins and when it ends", async () => {
     const watch = audited("[{ level: Metadata }]", "omitStages: [RequestReceived]").watch(`${path}?watch=true`);
     await settled();

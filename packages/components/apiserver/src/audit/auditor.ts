@@ -51,7 +51,7 @@ class Trail implements AuditTrail {
     readonly detail: AuditDetail,
     readonly options: { readonly sink: AuditSink; readonly clock: Clock },
   ) {
-    this.#write("RequestReceived");
+    if (this.#isIdentified) this.#write("RequestReceived");
     if (record.isLongRunning) record.onAnswer(() => this.#write("ResponseStarted", this.#responseStatus));
   }
 
@@ -78,7 +78,15 @@ class Trail implements AuditTrail {
   }
 
   complete(problem?: unknown): void {
-    this.#write("ResponseComplete", this.#responseStatus ?? (isStatusError(problem) ? problem.status : undefined));
+    this.#write(
+      this.#isIdentified ? "ResponseComplete" : "ResponseStarted",
+      this.#responseStatus ?? (isStatusError(problem) ? problem.status : undefined),
+    );
+  }
+
+  /** A request that fails before its user is known has one event. */
+  get #isIdentified(): boolean {
+    return this.record.user.username !== "";
   }
 
   #copy(object: unknown): unknown {

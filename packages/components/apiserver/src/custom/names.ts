@@ -1,8 +1,11 @@
 // Which names a definition gets, and what its conditions say of it. Names are unique within a group; whoever was first keeps them.
 // Source: k8s.io/apiextensions-apiserver pkg/controller/{status,establish,apiapproval}, pkg/apihelpers.
 import { approvalOf, caBundleProblem } from "@lenj/api";
-import { formatTime, semanticEqual } from "@lenj/apimachinery";
+import { FieldPath, formatFieldError, formatTime, invalid, semanticEqual } from "@lenj/apimachinery";
+import { type JSONSchemaProps, validateStructuralInSteps } from "@lenj/apimachinery/schema";
+import { finishSteps } from "@lenj/base";
 import type { apiextensionsv1 } from "@lenj/proto/k8s";
+import { aggregate } from "../admission/refusal.js";
 import type { Definition } from "./declaration.js";
 
 type Names = apiextensionsv1.CustomResourceDefinitionNames;
@@ -38,6 +41,8 @@ export function planStatus(definition: Definition, group: readonly Definition[],
     const next = withCondition(status, { type: "KubernetesAPIApprovalPolicyConformant", status: conformant, ...approval }, nowMs);
     if (!semanticEqual(next, status)) return next;
   }
+  const structural = withStructuralCondition(definition, status, nowMs);
+  if (structural !== status && !semanticEqual(structural, status)) return structural;
   if (!semanticEqual(definition.spec.names, status.acceptedNames)) {
     const { names, condition } = acceptNames(definition, group);
     let next = withCondition({ ...status, acceptedNames: names }, condition, nowMs);
@@ -61,6 +66,19 @@ export function planStatus(definition: Definition, group: readonly Definition[],
     nowMs,
   );
   return semanticEqual(next, status) ? undefined : next;
+}
+
+/** Only a CRD that was created as v1beta1 can have a schema that is not structural, and only while it preserves unknown fields. */
+function withStructuralCondition(definition: Definition, status: Status, nowMs: number): Status {
+  const type = "NonStructuralSchema";
+  if (!definition.spec.preserveUnknownFields)
+    return conditionOf(definition, type) ? { ...status, conditions: status.conditions?.filter((other) => other.type !== type) } : status;
+  const errors = definition.spec.versions.flatMap(({ schema }, position) => {
+    const path = FieldPath.of("spec", "versions").index(position).child("schema", "openAPIV3Schema");
+    return schema?.openAPIV3Schema ? finishSteps(validateStructuralInSteps(schema.openAPIV3Schema as JSONSchemaProps, path)) : [];
+  });
+  const message = aggregate([invalid("spec.preserveUnknownFields", true, "must be false"), ...errors].map(formatFieldError));
+  return withCondition(status, { type, status: "True", reason: "Violations", message }, nowMs);
 }
 
 function acceptNames(

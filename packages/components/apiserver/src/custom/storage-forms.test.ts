@@ -62,6 +62,14 @@ async function create(version: string, spec: object): Promise<Plan> {
 
 const read = async (version: string): Promise<Plan> => (await front.request("GET", `${plans(version)}/a`)).document as Plan;
 
+function apply(version: string, spec: object): Promise<TestAnswer> {
+  const body = JSON.stringify({ apiVersion: `example.com/${version}`, kind: "Plan", metadata: { name: "a" }, spec });
+  return front.request("PATCH", `${plans(version)}/a?fieldManager=m`, {
+    headers: { "content-type": "application/apply-patch+yaml" },
+    body,
+  });
+}
+
 async function stored(): Promise<Plan> {
   const { record } = await test.storage.get("/registry/example.com/plans/a");
   return JSON.parse(Buffer.from(record?.value ?? []).toString()) as Plan;
@@ -78,6 +86,12 @@ describe("defaults", () => {
     await define(versionOf("v1", { tier: { ...text, default: "basic" } }), versionOf("v2", { tier: text }));
     expect((await create("v2", {})).spec).toEqual({ tier: "basic" });
     expect((await stored()).spec).toEqual({});
+  });
+
+  it("of the requested version are not set by an apply that changes nothing", async () => {
+    await define(versionOf("v1", { tier: text }), versionOf("v2", { tier: text, size: { type: "integer", default: 3 } }));
+    await create("v1", { tier: "gold" });
+    expect((await apply("v2", { tier: "gold" })).document).toHaveProperty("metadata.generation", 1);
   });
 
   it("of the status are in the response to a creation, but are not stored", async () => {
@@ -119,14 +133,12 @@ describe("a custom resource", () => {
   it("takes an applied null as a value, also where the applier had fields", async () => {
     const inner = { type: "object", properties: { a: text } };
     await define(versionOf("v1", { open: { ...inner, nullable: true }, closed: inner }));
-    const apply = async (spec: object): Promise<unknown> => {
-      const body = JSON.stringify({ apiVersion: "example.com/v1", kind: "Plan", metadata: { name: "a" }, spec });
-      const headers = { "content-type": "application/apply-patch+yaml" };
-      return (await front.request("PATCH", `${plans("v1")}/a?fieldManager=m`, { headers, body })).document;
-    };
-    await apply({ open: { a: "1" }, closed: { a: "1" } });
-    expect(await apply({ open: null, closed: { a: "1" } })).toHaveProperty("spec.open", null);
-    expect(await apply({ closed: null })).toMatchObject({ code: 422, message: expect.stringContaining("must be of type object") });
+    await apply("v1", { open: { a: "1" }, closed: { a: "1" } });
+    expect((await apply("v1", { open: null, closed: { a: "1" } })).document).toHaveProperty("spec.open", null);
+    expect((await apply("v1", { closed: null })).document).toMatchObject({
+      code: 422,
+      message: expect.stringContaining("must be of type object"),
+    });
   });
 
   it("has its selectable fields in the OpenAPI document", async () => {
@@ -167,7 +179,42 @@ it("reads the apiVersion /v1 as v1", async () => {
   expect((await front.request("POST", "/api/v1/namespaces/default/configmaps", { body })).document).toMatchObject({ apiVersion: "v1" });
 });
 
+it("refuses an apply that would change the scale", async () => {
+  const scale = { specReplicasPath: ".spec.size", statusReplicasPath: ".status.size" };
+  await define({ ...versionOf("v1", { size: { type: "integer" } }), subresources: { scale } });
+  await create("v1", { size: 1 });
+  const headers = { "content-type": "application/apply-patch+yaml" };
+  const codeOf = async (replicas: number): Promise<number> => {
+    const body = JSON.stringify({ apiVersion: "autoscaling/v1", kind: "Scale", metadata: { name: "a" }, spec: { replicas } });
+    return (await front.request("PATCH", `${plans("v1")}/a/scale?fieldManager=m&force=true`, { headers, body })).code;
+  };
+  expect([await codeOf(1), await codeOf(2)]).toEqual([200, 500]);
+});
+
 describe("a definition", () => {
+  it("is served from the form in which upstream stores it, and says that it is not structural", async () => {
+    const spec = {
+      group: "example.com",
+      scope: "Cluster",
+      names: { plural: "plans", kind: "Plan" },
+      preserveUnknownFields: true,
+      version: "v1",
+      versions: [{ name: "v1", served: true, storage: true }],
+      conversion: { strategy: "None" },
+      validation: { openAPIV3Schema: { type: "object", properties: { spec: { type: "object" } } } },
+      additionalPrinterColumns: [{ name: "Tier", type: "string", JSONPath: ".spec.tier" }],
+    };
+    const metadata = { name: "plans.example.com", uid: "1" };
+    const record = JSON.stringify({ apiVersion: "apiextensions.k8s.io/v1beta1", kind: "CustomResourceDefinition", metadata, spec });
+    await test.storage.create("/registry/apiextensions.k8s.io/customresourcedefinitions/plans.example.com", Buffer.from(record));
+    await until(() => hasCondition(definition, "Established=True InitialNamesAccepted"));
+    expect(await hasCondition(definition, "NonStructuralSchema=True Violations")).toBe(true);
+    expect((await front.request("GET", definition)).document).toMatchObject({
+      spec: { versions: [{ schema: spec.validation, additionalPrinterColumns: [{ jsonPath: ".spec.tier" }] }] },
+    });
+    expect((await create("v1", { tier: "gold" })).spec).toEqual({ tier: "gold" });
+  });
+
   it("in a group of the Kubernetes project reports its approval", async () => {
     const url = `${definitions}/plans.example.k8s.io`;
     const approved = (value: string): object => ({ annotations: { "api-approved.kubernetes.io": value } });
@@ -231,11 +278,24 @@ describe("a field that only one version declares", () => {
     expect(document).toHaveProperty("spec", { tier: "gold", size: 1 });
   });
 
+  it("is lost by an update in another version that changes nothing else, and that only once", async () => {
+    const created = await create("v1", { tier: "gold", old: "x" });
+    const versionAfterUpdate = async () => ((await merge(`${plans("v2")}/a`, {})).document as Plan).metadata?.resourceVersion;
+    const version = await versionAfterUpdate();
+    expect(version).not.toBe(created.metadata?.resourceVersion);
+    expect([(await stored()).spec, await versionAfterUpdate()]).toEqual([{ tier: "gold" }, version]);
+  });
+
+  it("fails the pruning of an apply after one in the other version", async () => {
+    await apply("v1", { tier: "gold" });
+    expect((await apply("v2", { size: 1 })).document).toMatchObject({
+      message: "failed to prune fields: failed to convert merged object to last applied version: .spec.size: field not declared in schema",
+    });
+  });
+
   it("makes an update forget the owners of another version, and fails an apply", async () => {
     await create("v1", { tier: "gold" });
-    const body = JSON.stringify({ apiVersion: "example.com/v2", kind: "Plan", spec: { size: 1 } });
-    const headers = { "content-type": "application/apply-patch+yaml" };
-    expect((await front.request("PATCH", `${plans("v2")}/a?fieldManager=m`, { headers, body })).document).toMatchObject({
+    expect((await apply("v2", { size: 1 })).document).toMatchObject({
       code: 500,
       message: "failed to convert new object: .spec.size: field not declared in schema",
     });

@@ -95,7 +95,10 @@ function codecOf(definition: Definition, builtin: SchemaRegistry, adapt: (schema
   const schemas = new Map(
     versions.map((version) => {
       const gvk = { group, version: version.name, kind };
-      const schema = schemaOf(version);
+      // Only a CRD that was created as v1beta1 can switch pruning off, and it has no defaults.
+      const schema = definition.spec.preserveUnknownFields
+        ? { type: "object", "x-kubernetes-preserve-unknown-fields": true }
+        : schemaOf(version);
       return [version.name, once(() => structuralSchema(schema && adapt(schema), { gvk, objectMeta }))] as const;
     }),
   );
@@ -111,16 +114,8 @@ function codecOf(definition: Definition, builtin: SchemaRegistry, adapt: (schema
 }
 
 function formsOf(codec: SchemaCodec, stored: GroupVersionKind, convertAll: ConvertAll): (served: GroupVersionKind) => VersionForm {
-  const storedVersion = formatAPIVersion(stored.group, stored.version);
-  /** Read objects that differ from their record by a default or a pruned field. An update that changes nothing stores that. */
-  const amended = new WeakSet<KubernetesObject>();
-  const read = (value: Uint8Array): KubernetesObject => {
-    const object = codec.decodeStored(value);
-    if (!equalJSON(object, parseExactJSON(decodeUTF8(value)))) amended.add(object);
-    return object;
-  };
   return (served) => ({
-    read,
+    read: (value) => codec.decodeStored(value),
     toServed: (objects, signal) => convertAll(objects, served, signal),
     write: (object, signal) =>
       after(convertAll([object], stored, signal), ([written]) => {
@@ -128,8 +123,7 @@ function formsOf(codec: SchemaCodec, stored: GroupVersionKind, convertAll: Conve
         const reread = codec.decodeStored(value);
         return after(convertAll([reread], served, signal), ([back]) => ({ value, object: back as KubernetesObject }));
       }),
-    // A write in another version may lose the amendment again, and would then never be without effect.
-    isOutdated: (object) => object.apiVersion !== storedVersion || (served.version === stored.version && amended.has(object)),
+    isSameRecord: (a, b) => equalJSON(parseExactJSON(decodeUTF8(a)), parseExactJSON(decodeUTF8(b))),
   });
 }
 

@@ -11,10 +11,10 @@
 // A3. Admission sees the endpoint and the kind that the client addressed, whatever is written for it (see RegistryContext).
 // Source: k8s.io/apiserver pkg/endpoints/handlers/{create,update,patch,delete,rest}.go, pkg/admission/plugin/webhook/reinvocation.go.
 import type { KubernetesObject } from "@lenj/apimachinery";
-import { replaceContent } from "@lenj/apimachinery";
+import { replaceContent, semanticEqual } from "@lenj/apimachinery";
 import type { AdmissionAttributes, AdmissionOperation, MutatingAttributes } from "../admission/ports.js";
 import { type Call, kindOf, speaksOwnKind } from "./call.js";
-import type { HandlerContext } from "./handler-context.js";
+import type { Check, HandlerContext } from "./handler-context.js";
 import { guardManagedFields } from "./managed-fields.js";
 import { dropRepeatedOwners } from "./owner-references.js";
 
@@ -29,6 +29,7 @@ export interface WriteSubject {
 }
 
 export interface AdmittedWrite {
+  readonly check: Check;
   /** Last stage. `object` is what will be stored; the defaults are the admitted objects. Throws StatusError for a rejection. */
   readonly validate: (object?: KubernetesObject, oldObject?: KubernetesObject) => Promise<void>;
 }
@@ -46,6 +47,7 @@ export async function admitWrite(context: HandlerContext, call: Call, subject: W
     if (speaksOwnKind(call)) call.endpoint.declaration.defaults(object);
   }
   return {
+    check: (prepared) => context.admission.check(attributesOf(call, { ...subject, object: prepared }, name)),
     validate: (final = object, oldObject = subject.oldObject) =>
       context.admission.validate(attributesOf(call, { ...subject, object: final, oldObject }, name)),
   };
@@ -53,6 +55,8 @@ export async function admitWrite(context: HandlerContext, call: Call, subject: W
 
 async function mutate(context: HandlerContext, call: Call, subject: WriteSubject): Promise<void> {
   let isWantedAgain = false;
+  // In a built-in kind, upstream holds a new time in managedFields with its nanoseconds. The first patch loses them, which is a change.
+  let hasFineTime = context.managedFields.hasStamped(call) && call.endpoint.resource.codec.hasProtobuf(kindOf(call));
   const attributes: MutatingAttributes = {
     ...attributesOf(call, subject),
     isReinvocation: false,
@@ -60,9 +64,12 @@ async function mutate(context: HandlerContext, call: Call, subject: WriteSubject
       isWantedAgain = true;
     },
     replaceObject: (next) => {
-      if (subject.object === undefined) return;
+      if (subject.object === undefined) return false;
       const { object } = call.endpoint.resource.codec.normalize(next as KubernetesObject, kindOf(call));
+      const isChanged = hasFineTime || !semanticEqual(subject.object, object);
+      hasFineTime = false;
       replaceContent(subject.object, object);
+      return isChanged;
     },
   };
   await context.admission.admit(attributes);

@@ -1,15 +1,18 @@
 // Server-side apply: a configuration is laid over what is there, or creates it. Source: k8s.io/apiserver pkg/endpoints/handlers/patch.go.
 import {
+  cloneJSON,
   type GroupVersionKind,
   isJSONObject,
   isStatusError,
   type KubernetesObject,
+  metadataOf,
   newBadRequest,
   newConflict,
   newPlainError,
 } from "@lenj/apimachinery";
 import { isSchemaError } from "@lenj/apimachinery/schema";
-import { apiVersionOf, checkName, newInvalidPatch } from "./body.js";
+import { equalJSON } from "@lenj/base";
+import { apiVersionOf, checkName, newInvalidPatch, notAMap } from "./body.js";
 import type { PatchRequest } from "./call.js";
 import { type Call, groupResourceOf, kindOf, type WriteOptions } from "./call.js";
 import { createObject } from "./create.js";
@@ -53,17 +56,26 @@ export async function appliedObject(
   const { options, force } = request;
   const gvk = kindOf(call);
   const config = checkedConfig(request, gvk);
-  const merged = await context.slicer.stage([live, config], () => context.managedFields.apply(live, { call, options, config, force }));
+  const { object: merged, isChanged } = await context.slicer.stage([live, config], () =>
+    context.managedFields.apply(live, { call, options, config, force }),
+  );
   noteStrictProblems(call, options, request.strictProblems ?? []);
   let object: KubernetesObject;
   try {
     // Upstream does not decode the merged object, so validation sees a null that other writes lose.
-    object = await context.slicer.stage(merged, () => call.endpoint.resource.codec.normalize(merged, gvk, { keepsNulls: true }).object);
+    const normalize = (): KubernetesObject => call.endpoint.resource.codec.normalize(merged, gvk, { keepsNulls: true }).object;
+    // An object that stays as it is gets no defaults either. It may lack those of a version in which it is not stored.
+    object = isChanged || live === undefined ? await context.slicer.stage(merged, normalize) : merged;
   } catch (error) {
     if (!isSchemaError(error)) throw error;
     if (error.code === "OUT_OF_RANGE") throw newInvalidPatch(request.text, error.message);
     const { namespace = "", name = "" } = merged.metadata ?? {};
     throw newPlainError(`failed to convert new object (${namespace}/${name}; ${formatKind(gvk)}) to proper version: ${error.message}`);
+  }
+  if (call.endpoint.declaration.definition !== undefined) {
+    // Nor does it drop empty labels or annotations before the object is read back.
+    const empty = Object.entries(merged.metadata ?? {}).filter(([, value]) => equalJSON(value, {}));
+    Object.assign(metadataOf(object), cloneJSON(Object.fromEntries(empty)));
   }
   checkName(object, call);
   if (object.metadata?.managedFields?.length === 0) delete object.metadata.managedFields;
@@ -80,7 +92,7 @@ function noteStrictProblems(call: Call, { fieldValidation }: WriteOptions, probl
 /** The configuration, when it is one of this endpoint's kind. */
 function checkedConfig({ patch }: Pick<PatchRequest, "patch">, kind: GroupVersionKind): KubernetesObject {
   if (patch !== null && !isJSONObject(patch))
-    throw newBadRequest("error decoding YAML: error unmarshaling JSON: json: cannot unmarshal into a map");
+    throw newBadRequest(`error decoding YAML: error unmarshaling JSON: while decoding JSON: ${notAMap(patch)}`);
   const config = (patch ?? {}) as KubernetesObject;
   if (config.apiVersion !== apiVersionOf(kind) || config.kind !== kind.kind) {
     const [version = "", group = "", more] = String(config.apiVersion ?? "")

@@ -5,6 +5,7 @@ import {
   formatAPIVersion,
   formatGoValue,
   type GroupVersionKind,
+  type JSONValue,
   type KubernetesObject,
   metadataOf,
   newBadRequest,
@@ -59,6 +60,11 @@ export function normalizePatched(call: Call, patched: KubernetesObject, request:
   const all = [...strictProblems, ...decoded.strictProblems];
   checkStrictness({ ...decoded, strictProblems: all }, call, options, (problems) => refuse(`strict decoding error: ${problems}`));
   return decoded.object;
+}
+
+export function notAMap(patch: JSONValue): string {
+  const what = Array.isArray(patch) ? "array" : typeof patch === "boolean" ? "bool" : typeof patch;
+  return `json: cannot unmarshal ${what} into Go value of type map[string]interface {}`;
 }
 
 /** For a patch whose result cannot be decoded. */

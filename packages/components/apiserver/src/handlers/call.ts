@@ -111,6 +111,8 @@ export interface PatchRequest {
   readonly type: PatchType;
   /** The document, parsed. */
   readonly patch: JSONValue;
+  /** Why it cannot be parsed. The client hears of that only if the object exists. */
+  readonly syntaxError?: string;
   /** As it came, for messages. */
   readonly text: string;
   /** What a strict decoder minds of the document itself, such as keys that are there twice. */

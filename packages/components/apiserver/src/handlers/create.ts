@@ -49,7 +49,7 @@ export async function createObject(
   const state = await createStored(context, call, object, {
     dryRun: options.dryRun,
     isUpdate: settled.isUpdate === true,
-    validate: admitted.validate,
+    ...admitted,
     needsManagedFields: settled.hasManagedFields === true,
   });
   return decorated(call, state);

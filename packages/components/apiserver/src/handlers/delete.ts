@@ -13,8 +13,8 @@ export async function deleteObject(context: HandlerContext, call: Call, options:
   const deletion = deletionOf(context, call, options);
   const refusal = call.endpoint.declaration.refusesDeletion?.(call.name);
   if (refusal !== undefined) throw newForbidden(groupResourceOf(call), call.name, refusal);
-  const { state, isGone } = await deleteStored(context, call, deletion);
-  return { state: decorated(call, state), isGone };
+  const result = await deleteStored(context, call, deletion);
+  return { ...result, state: decorated(call, result.state) };
 }
 
 /** Deletes everything that `select` finds; returns what was found. Admission sees each object, in a request without a name. */

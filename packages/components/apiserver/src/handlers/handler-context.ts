@@ -1,5 +1,5 @@
 // The context that every handler receives: the served resources, storage, admission, and the handlers of special resources.
-import { type KubernetesObject, newInternalError } from "@lenj/apimachinery";
+import { type FieldError, type KubernetesObject, newInternalError } from "@lenj/apimachinery";
 import type { AdmissionChain } from "../admission/chain.js";
 import type { ReviewHandler } from "../auth/ports.js";
 import type { ObjectCodec, YAMLParser } from "../core/codec.js";
@@ -24,6 +24,9 @@ export type RegistryContext = Pick<HandlerContext, keyof HandlerTools | "resourc
 /** Validating admission of the client's request. Throws StatusError for a rejection. */
 export type Validate = (object: KubernetesObject) => Promise<void>;
 
+/** Errors that admission adds to those of the kind's own validation. */
+export type Check = (object: KubernetesObject) => Promise<FieldError[]>;
+
 export interface Action {
   readonly body: KubernetesObject;
   readonly dryRun: boolean;
@@ -40,6 +43,10 @@ export interface HandlerContext extends HandlerTools {
   /** The emulated release, and its gates. */
   readonly release: string;
   readonly isGateOn: (gate: string) => boolean;
+  /** As --min-request-timeout. */
+  readonly minRequestTimeoutMs?: number | undefined;
+  /** False as with --watch-cache=false: a list from resourceVersion 0 has pages, too. */
+  readonly hasWatchCache?: boolean | undefined;
   /** For kinds that belong to no resource, such as Status and DeleteOptions. */
   readonly codec: ObjectCodec;
   readonly storage: ObjectStorage;

@@ -12,9 +12,9 @@ import {
   newPlainError,
   parseAPIVersion,
   semanticEqual,
-  type UpdateStrategy,
 } from "@lenj/apimachinery";
 import {
+  type AppliedConfiguration,
   type ApplyEndpoint,
   applyConfiguration,
   checkType,
@@ -26,9 +26,9 @@ import {
   trackUpdate,
 } from "@lenj/apimachinery/apply";
 import { stringifyExactJSON } from "@lenj/apimachinery/schema";
-import { type Clock, getOrInsert } from "@lenj/base";
+import { type Clock, getOrInsert, messageOf } from "@lenj/base";
 import type { Warnings } from "../core/warnings.js";
-import type { ServedResource, ServedResources } from "../resources/served-resources.js";
+import { findSubresource, type ServedResource, type ServedResources } from "../resources/served-resources.js";
 import { type Call, kindOf, speaksOwnKind, type WriteOptions } from "./call.js";
 
 export interface FieldWrite {
@@ -46,6 +46,7 @@ export class ManagedFieldsTracker {
   readonly #resources: () => ServedResources;
   readonly #clock: Clock;
   readonly #endpoints = new WeakMap<ServedResource, Map<string, EndpointType>>();
+  readonly #stamped = new WeakSet<Call>();
 
   constructor(tools: { readonly resources: () => ServedResources; readonly clock: Clock }) {
     this.#resources = tools.resources;
@@ -63,27 +64,34 @@ export class ManagedFieldsTracker {
   }
 
   /**
-   * Server-side apply onto `live` (undefined: does not exist). Returns the merged object with its managed fields, not yet in normal form.
+   * Server-side apply onto `live` (undefined: does not exist). The merged object has its managed fields, and is not yet in normal form.
    * Throws StatusError Conflict, and one without a reason for a configuration that does not fit the type.
    */
-  async apply(live: KubernetesObject | undefined, { call, options, config, force }: ApplyRequest): Promise<KubernetesObject> {
-    const request = { manager: options.fieldManager, time: this.#now(), force };
+  async apply(live: KubernetesObject | undefined, { call, options, config, force }: ApplyRequest): Promise<AppliedConfiguration> {
+    const request = { ...this.#markOf({ call, options }), force };
     try {
-      return await this.#withVersions(call, (endpoint) => {
-        if (live !== undefined && isCustom(call)) checkLive(endpoint, live);
-        return applyConfiguration(endpoint, live, config, request);
-      });
+      // Upstream's converter for a custom resource knows a Scale only as it was read, not as an apply makes it.
+      const isCustomScale = isCustom(call) && !speaksOwnKind(call);
+      if (isCustomScale && !live?.metadata?.managedFields)
+        throw scaleNotConverted("failed to create manager for existing fields: failed to convert live object", { ...config, metadata: {} });
+      const applied = await this.#withVersions(call, (endpoint) => applyConfiguration(endpoint, live, config, request));
+      if (isCustomScale && applied.isChanged) throw scaleNotConverted("failed to convert new object", config);
+      return applied;
     } catch (error) {
-      if (error instanceof ConversionMisfit) throw newPlainError(`failed to convert new object: ${error.message}`);
-      if (error instanceof ConversionFailed) throw error.cause;
+      if (error instanceof ConversionFailed) throw newPlainError(error.message);
       if (!isTypeMismatch(error)) throw error;
       throw newPlainError(`failed to create typed patch object (${describe(config)}): ${error.message}`);
     }
   }
 
+  /** Whether the latest attempt of this call gave an entry the present time. */
+  hasStamped(call: Call): boolean {
+    return this.#stamped.has(call);
+  }
+
   async #track(object: KubernetesObject, old: KubernetesObject | undefined, { call, options }: FieldWrite): Promise<void> {
     const metadata = (object.metadata ??= {});
-    const mark = { manager: options.fieldManager, time: this.#now() };
+    const mark = this.#markOf({ call, options });
     let entries: ManagedFieldsEntry[] = [];
     try {
       // Decoding has checked the types of built-in kinds. Upstream forgets all owners of an object that does not fit.
@@ -97,8 +105,13 @@ export class ManagedFieldsTracker {
     else delete metadata.managedFields;
   }
 
-  #now(): string {
-    return formatTime(this.#clock.wallMs());
+  #markOf({ call, options }: FieldWrite): { manager: string; now(): string } {
+    this.#stamped.delete(call);
+    const now = (): string => {
+      this.#stamped.add(call);
+      return formatTime(this.#clock.wallMs());
+    };
+    return { manager: options.fieldManager, now };
   }
 
   /**
@@ -108,28 +121,48 @@ export class ManagedFieldsTracker {
   async #withVersions<T>(call: Call, work: (endpoint: ApplyEndpoint) => T): Promise<T> {
     const endpoint = this.#endpointOf(call);
     const answers = new Map<string, KubernetesObject>();
-    const convert = (object: Typed, to: string): Typed | undefined => this.#convert(call, object, to, answers);
+    const convert = (object: Typed, to: string, context = ""): Typed | undefined => {
+      try {
+        return this.#convert(call, object, to, answers);
+      } catch (error) {
+        throw error instanceof ConversionPending ? error : new ConversionFailed(context + messageOf(error));
+      }
+    };
     for (;;) {
       try {
         return work({ ...endpoint, versions: { ...endpoint.versions, convert } });
       } catch (error) {
         if (!(error instanceof ConversionPending)) throw error;
-        answers.set(error.question, await error.answer.catch((cause: unknown) => Promise.reject(new ConversionFailed("", { cause }))));
+        answers.set(error.question, await error.answer.catch((cause: unknown) => Promise.reject(new ConversionFailed(messageOf(cause)))));
       }
     }
   }
 
   #endpointOf(call: Call): EndpointType {
-    const { resource, declaration, subresource } = call.endpoint;
+    const { resource, subresource } = call.endpoint;
     const known = this.#endpoints.get(resource) ?? new Map<string, EndpointType>();
     this.#endpoints.set(resource, known);
     const name = subresource?.name ?? "";
     return getOrInsert(known, name, () => {
-      const strategy = subresource === undefined ? declaration.strategy : subresource.strategy;
       const kind = kindOf(call);
       const apiVersion = formatAPIVersion(kind.group, kind.version);
-      return { apiVersion, subresource: name, ...resource.codec.applyType(kind), versions: writtenBy(strategy) };
+      return { apiVersion, subresource: name, ...resource.codec.applyType(kind), versions: this.#writtenBy(call) };
     });
+  }
+
+  /** A custom resource's own endpoint spares the status only for owners in its version, and its status endpoint for versions that have one. */
+  #writtenBy(call: Call): Written {
+    const { declaration, subresource } = call.endpoint;
+    const { resetFields = [] } = (subresource ?? declaration).strategy ?? {};
+    if (resetFields.length === 0) return {};
+    const reset = setOfFields(resetFields);
+    const isResetIn = (apiVersion: string): boolean => {
+      const { group, version } = parseAPIVersion(apiVersion);
+      if (version === declaration.gvk.version) return true;
+      const other = subresource && this.#resources().find(group, version, declaration.plural)?.declaration;
+      return subresource !== undefined && findSubresource(other ?? declaration, subresource.name) !== undefined;
+    };
+    return { written: (fields, apiVersion) => (!isCustom(call) || isResetIn(apiVersion) ? differenceBelow(fields, reset) : fields) };
   }
 
   /** The endpoint's kind in another version, served or not. Undefined: a built-in version that is gone, whose owners are forgotten. */
@@ -143,7 +176,7 @@ export class ManagedFieldsTracker {
     }
     if (kind.group === declaration.gvk.group && resource.codec.hasKind(kind)) return kind;
     // Upstream fails, too (kubernetes#111937): a rehearsed migration has to show that.
-    throw new ConversionFailed("", { cause: newPlainError(`request to convert CR to an invalid group/version: ${apiVersion}`) });
+    throw new Error(invalidVersion + apiVersion);
   }
 
   #convert(call: Call, object: Typed, apiVersion: string, answers: ReadonlyMap<string, KubernetesObject>): Typed | undefined {
@@ -157,11 +190,8 @@ export class ManagedFieldsTracker {
     if (converted instanceof Promise) throw new ConversionPending(question(), converted);
     const value = { ...converted, apiVersion } as unknown as Typed["value"];
     const { shape } = resource.codec.applyType(kind);
-    try {
-      if (isCustom(call)) checkContent(converted, shape);
-    } catch (error) {
-      throw new ConversionMisfit((error as Error).message);
-    }
+    // The conversion may have left a field that the other version does not declare, or not with that type.
+    if (isCustom(call)) checkContent(converted, shape);
     return { value, shape };
   }
 }
@@ -180,32 +210,15 @@ class ConversionPending extends Error {
 
 class ConversionFailed extends Error {}
 
-/** The conversion left a field that the other version does not declare, or not with that type. */
-class ConversionMisfit extends ConversionFailed {}
+const invalidVersion = "request to convert CR to an invalid group/version: ";
+
+const scaleNotConverted = (step: string, scale: KubernetesObject): Error =>
+  newPlainError(`${step} (${describe(scale)}) to proper version: ${invalidVersion}autoscaling/v1`);
 
 const isCustom = ({ endpoint }: Call): boolean => endpoint.declaration.definition !== undefined;
 
 function checkContent({ metadata: _metadata, ...content }: KubernetesObject, shape: Typed["shape"]): void {
   checkType({ value: content as Typed["value"], shape }, { allowsDuplicates: true });
-}
-
-/** Before an apply, upstream converts the live custom resource to the version of each owner. */
-function checkLive({ subresource, shape, versions }: ApplyEndpoint, live: KubernetesObject): void {
-  const owners = live.metadata?.managedFields ?? [];
-  if (subresource === "scale" && owners.length === 0)
-    throw newPlainError(
-      "failed to create manager for existing fields: failed to convert live object (/; autoscaling/v1, Kind=Scale) to proper version: request to convert CR to an invalid group/version: autoscaling/v1",
-    );
-  try {
-    for (const { apiVersion = "" } of owners) versions.convert({ value: live as Typed["value"], shape }, apiVersion);
-  } catch (error) {
-    throw error instanceof ConversionMisfit ? newPlainError(error.message) : error;
-  }
-}
-
-function writtenBy({ resetFields = [] }: UpdateStrategy = {}): Written {
-  const reset = setOfFields(resetFields);
-  return resetFields.length === 0 ? {} : { written: (fields) => differenceBelow(fields, reset) };
 }
 
 function describe({ metadata, apiVersion = "", kind = "" }: KubernetesObject): string {

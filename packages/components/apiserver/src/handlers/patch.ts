@@ -17,15 +17,15 @@ import {
 import { findDuplicateKeys, parseExactJSON, strictPath } from "@lenj/apimachinery/schema";
 import { invariant } from "@lenj/base";
 import { appliedObject, applyObject } from "./apply.js";
-import { apiVersionOf, checkName, normalizePatched } from "./body.js";
+import { apiVersionOf, checkName, normalizePatched, notAMap } from "./body.js";
 import { type Call, kindOf, type PatchRequest } from "./call.js";
 import type { HandlerContext } from "./handler-context.js";
 import { type UpdateRequest, type UpdateResult, updateObject } from "./update.js";
 
 const operationKeys: ReadonlySet<string> = new Set(["op", "path", "from", "value"]);
 
-/** A JSON, merge or strategic merge patch. Throws StatusError BadRequest. */
-export function parsePatch(text: string): Pick<PatchRequest, "patch" | "strictProblems"> {
+/** A JSON, merge or strategic merge patch. */
+export function parsePatch(text: string): Pick<PatchRequest, "patch" | "strictProblems" | "syntaxError"> {
   try {
     const patch = parseExactJSON(text) as JSONValue;
     const duplicates = [...new Set(findDuplicateKeys(text).map((path) => `duplicate field ${JSON.stringify(strictPath(path))}`))];
@@ -37,7 +37,7 @@ export function parsePatch(text: string): Pick<PatchRequest, "patch" | "strictPr
     );
     return { patch, strictProblems: [...unknown, ...duplicates].map((problem) => `json patch ${problem}`) };
   } catch (error) {
-    throw newBadRequest(`error decoding patch: ${(error as Error).message}`);
+    return { patch: null, syntaxError: (error as Error).message };
   }
 }
 
@@ -69,19 +69,19 @@ function patched(call: Call, old: KubernetesObject, request: PatchRequest): Kube
 }
 
 function applyPatch(call: Call, document: JSONObject, request: PatchRequest): JSONValue {
+  if (request.syntaxError !== undefined)
+    throw newBadRequest(`${request.type === "strategic" ? "" : "error decoding patch: "}${request.syntaxError}`);
   try {
     switch (request.type) {
       case "json":
         return applyJSONPatch(document, request.patch);
       case "merge":
         if (request.patch === null) throw new PatchError("MALFORMED", "Invalid JSON Patch");
-        if (!isJSONObject(request.patch)) throw notAMap(request.patch);
-        return applyMergePatch(document, request.patch);
+        return applyMergePatch(document, mapOf(request.patch, "error decoding patch: "));
       default: {
         const schema = call.endpoint.resource.codec.patchSchema(kindOf(call));
         invariant(schema !== undefined, () => "a built-in kind has no patch schema");
-        if (!isJSONObject(request.patch)) throw notAMap(request.patch);
-        return applyStrategicMergePatch(document, request.patch, schema);
+        return applyStrategicMergePatch(document, mapOf(request.patch ?? {}, ""), schema);
       }
     }
   } catch (error) {
@@ -90,7 +90,7 @@ function applyPatch(call: Call, document: JSONObject, request: PatchRequest): JS
   }
 }
 
-function notAMap(patch: JSONValue): PatchError {
-  const what = Array.isArray(patch) ? "array" : typeof patch;
-  return new PatchError("MALFORMED", `error decoding patch: json: cannot unmarshal ${what} into Go value of type map[string]interface {}`);
+function mapOf(patch: JSONValue, context: string): JSONObject {
+  if (!isJSONObject(patch)) throw newBadRequest(context + notAMap(patch));
+  return patch;
 }

@@ -78,7 +78,7 @@ export async function updateObject(context: HandlerContext, call: Call, request:
     needsManagedFields: hasManagedFields,
     propose: async (copy, old) => {
       const object = await context.slicer.stage(old, () => request.makeNext(copy));
-      return { object, validate: (await admitUpdate(context, call, { object, old }, request)).validate };
+      return { object, ...(await admitUpdate(context, call, { object, old }, request)) };
     },
   });
   return { state: decorated(call, state), isNew: false };

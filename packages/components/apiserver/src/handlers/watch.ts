@@ -67,11 +67,11 @@ interface WatchPlan {
 }
 
 async function* stream(context: HandlerContext, call: Call, plan: WatchPlan): AsyncIterable<WatchItem> {
-  const { clock, random } = context;
+  const { clock, random, minRequestTimeoutMs: minMs = minRequestTimeoutMs } = context;
   const timeoutMs =
     plan.options.timeoutSeconds !== undefined && plan.options.timeoutSeconds > 0
       ? plan.options.timeoutSeconds * 1_000
-      : minRequestTimeoutMs + random.below(minRequestTimeoutMs);
+      : minMs + random.below(minMs);
   const from = await startOf(call, plan, timeoutMs);
   if (from === undefined) return;
   const staleRevision = from === "initial" ? staleRevisionOf(call, plan.options.resourceVersion) : undefined;

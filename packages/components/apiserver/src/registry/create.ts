@@ -1,7 +1,6 @@
 // Stores a new object. Source: k8s.io/apiserver pkg/registry/generic/registry/store.go Create.
 
 import {
-  beforeCreateInSteps,
   cloneRequest,
   completeAsRead,
   initializeNewObject,
@@ -11,14 +10,16 @@ import {
   newAlreadyExists,
   newGenerateNameConflict,
   newPlainError,
+  prepareCreate,
   type RequestContext,
   StatusError,
+  validateCreateInSteps,
 } from "@lenj/apimachinery";
 import { CachedObject } from "../core/cached-object.js";
 import { isStorageError } from "../core/storage.js";
 import { type Call, contextOf, groupResourceOf } from "../handlers/call.js";
 import { nothingToFinish } from "../handlers/extension.js";
-import type { RegistryContext, Validate } from "../handlers/handler-context.js";
+import type { Check, RegistryContext, Validate } from "../handlers/handler-context.js";
 import { storeOf } from "../resources/served-resources.js";
 import { checkIsRevision } from "./preconditions.js";
 
@@ -28,6 +29,7 @@ const generatedNameAttempts = 8;
 export interface Creation {
   readonly dryRun: boolean;
   readonly isUpdate: boolean;
+  readonly check: Check;
   readonly validate: Validate;
   /** Server-side apply: an object that is too large with its managed fields is refused. */
   readonly needsManagedFields: boolean;
@@ -63,7 +65,7 @@ async function createOnce(
   { slicer }: RegistryContext,
   call: Call,
   object: KubernetesObject,
-  { validate, needsManagedFields, isUpdate }: Creation,
+  { check, validate, needsManagedFields, isUpdate }: Creation,
   requestContext: RequestContext,
 ): Promise<CachedObject> {
   const { declaration, resource, subresource } = call.endpoint;
@@ -71,8 +73,9 @@ async function createOnce(
   const finish = (await extension?.beginCreate?.(object, call, requestContext.dryRun)) ?? nothingToFinish;
   let isCommitted = false;
   try {
-    for (const warning of await slicer.run(object, beforeCreateInSteps(declaration, object, requestContext), call.signal))
-      call.warnings.add(warning);
+    prepareCreate(declaration, object, requestContext);
+    const steps = validateCreateInSteps(declaration, object, requestContext, await check(object));
+    for (const warning of await slicer.run(object, steps, call.signal)) call.warnings.add(warning);
     await validate(object);
     completeAsRead(declaration, object, requestContext.dryRun);
     const store = storeOf(resource);

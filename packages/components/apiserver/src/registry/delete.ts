@@ -18,6 +18,8 @@ export interface DeleteResult {
   /** The last state for objects that are gone, else the state that waits for its end. */
   readonly state: CachedObject;
   readonly isGone: boolean;
+  /** A dry run that would remove the object by dropping its last finalizer. Upstream responds with an empty object of the kind. */
+  readonly isBlank?: boolean;
 }
 
 /** `known` is a state that the caller has just written, which the cache may still lack. */
@@ -41,7 +43,8 @@ export async function deleteStored(context: RegistryContext, call: Call, deletio
   };
   let result = await store.update(key, mutate, call.signal, known);
   const isGone = plan.outcome === "remove" || plan.outcome === "updateAndRemove";
-  if (dryRun) return { state: new CachedObject(key, result.state.revision, plan.object), isGone };
+  const isBlank = plan.outcome === "remove" && Boolean(plan.object.metadata?.finalizers?.length);
+  if (dryRun) return { state: new CachedObject(key, result.state.revision, plan.object), isGone, isBlank };
   context.journal.record(call, "delete", result);
   if (plan.outcome === "updateAndRemove") {
     result = await removeMarked(call, { ...deletion, options: plan.options }, result.state);

@@ -1,7 +1,7 @@
 // Replaces a stored object. Source: k8s.io/apiserver pkg/registry/generic/registry/store.go Update.
 import {
-  beforeUpdateInSteps,
   cloneJSON,
+  cloneRequest,
   completeAsRead,
   field,
   isReadyForRemoval,
@@ -10,12 +10,14 @@ import {
   newConflict,
   newInvalid,
   optimisticLockMessage,
+  prepareUpdate,
+  validateUpdateInSteps,
 } from "@lenj/apimachinery";
 import { CachedObject } from "../core/cached-object.js";
 import { isStorageError } from "../core/storage.js";
 import { type Call, contextOf, groupResourceOf } from "../handlers/call.js";
 import { type FinishWrite, nothingToFinish } from "../handlers/extension.js";
-import type { RegistryContext, Validate } from "../handlers/handler-context.js";
+import type { Check, RegistryContext, Validate } from "../handlers/handler-context.js";
 import { keepTimesOfNoChange } from "../handlers/managed-fields.js";
 import type { Change, ChangeResult } from "../resources/object-store.js";
 import { storeOf } from "../resources/served-resources.js";
@@ -29,7 +31,10 @@ export interface StoredUpdate {
   /** Server-side apply: an object that is too large with its managed fields is refused. */
   readonly needsManagedFields: boolean;
   /** Makes the new object from a private copy of `old`. May run several times. */
-  propose(copy: KubernetesObject, old: KubernetesObject): Promise<{ readonly object: KubernetesObject; readonly validate: Validate }>;
+  propose(
+    copy: KubernetesObject,
+    old: KubernetesObject,
+  ): Promise<{ readonly object: KubernetesObject; readonly check?: Check; readonly validate: Validate }>;
 }
 
 /** Throws StatusError NotFound, Conflict or Invalid, or what `update` throws. */
@@ -52,7 +57,7 @@ export async function updateStored(context: RegistryContext, call: Call, update:
       key,
       async (current): Promise<Change> => {
         await settle(false);
-        ({ finish, object: planned } = await prepareUpdate(context, call, update, current));
+        ({ finish, object: planned } = await planUpdate(context, call, update, current));
         baseRevision = current.revision;
         if (dropsManagedFields) delete metadataOf(planned).managedFields;
         if (update.dryRun) return { keep: true };
@@ -77,7 +82,7 @@ export async function updateStored(context: RegistryContext, call: Call, update:
   }
 }
 
-async function prepareUpdate(
+async function planUpdate(
   context: RegistryContext,
   call: Call,
   update: StoredUpdate,
@@ -86,8 +91,10 @@ async function prepareUpdate(
   const { declaration, resource, subresource } = call.endpoint;
   const { slicer } = context;
   checkExpected(call, update, current);
-  const [old, copy] = await slicer.stage(current.object, () => [cloneJSON(current.object), cloneJSON(current.object)] as const);
-  const { object, validate } = await update.propose(copy, old);
+  // A conversion may have marked the object with what this version cannot show.
+  const cloneOld = declaration.storage?.conversion === undefined ? cloneJSON : cloneRequest;
+  const [old, copy] = await slicer.stage(current.object, () => [cloneOld(current.object), cloneJSON(current.object)] as const);
+  const { object, check, validate } = await update.propose(copy, old);
   checkVersion(call, object, old);
   const extension = subresource === undefined ? resource.extension : undefined;
   // From here on, validating admission included, the old object is the one that a client would read.
@@ -95,7 +102,9 @@ async function prepareUpdate(
   const finish = (await extension?.beginUpdate?.(object, old, call, update.dryRun)) ?? nothingToFinish;
   try {
     const strategy = subresource?.strategy ?? declaration.strategy;
-    const steps = beforeUpdateInSteps(declaration, strategy, { object, old, context: contextOf(call, context, update.dryRun) });
+    const objects = { object, old, context: contextOf(call, context, update.dryRun) };
+    await slicer.stage(object, () => prepareUpdate(declaration, strategy, objects));
+    const steps = validateUpdateInSteps(declaration, strategy, objects, await check?.(object));
     for (const warning of await slicer.run(object, steps, call.signal)) call.warnings.add(warning);
     keepTimesOfNoChange(object, old);
     await validate(object);

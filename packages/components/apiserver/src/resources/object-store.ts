@@ -4,7 +4,8 @@
 // Not:   rules of the resource (see registry/), filling the cache (see store-feed.ts).
 // O1. A write is based on one state and succeeds only if that state is still stored.
 // O2. A refusal that was decided on cached state is decided again on stored state before anyone hears of it.
-// O3. A write that changes nothing is not sent to the store, unless the record is of a version that is no longer stored.
+// O3. A write that would leave the record as it is is not sent to the store.
+// O4. Writes that have lost two races for a key take turns, so that n of them need about 3n attempts.
 // Source: k8s.io/apiserver pkg/storage/etcd3/store.go GuaranteedUpdate.
 import {
   type KubernetesObject,
@@ -16,7 +17,7 @@ import {
   type StoragePlacement,
   semanticEqual,
 } from "@lenj/apimachinery";
-import { defined, equalJSON } from "@lenj/base";
+import { KeyedLock, unlessAborted } from "@lenj/base";
 import type { Selection } from "../core/cache-event.js";
 import type { CachedObject } from "../core/cached-object.js";
 import type { CacheFreshness } from "../core/feed.js";
@@ -71,6 +72,7 @@ export class ObjectStore {
   readonly #form: VersionForm;
   readonly #written: WrittenStates | undefined;
   readonly #unreadable: ReadonlyMap<string, string>;
+  readonly #turns = new KeyedLock();
 
   constructor(options: ObjectStoreOptions) {
     this.cache = options.cache;
@@ -155,14 +157,20 @@ export class ObjectStore {
           },
         };
       }
+      const kept = { done: { state: current, change: "kept" } } as const;
+      if ("keep" in change) return kept;
+      const { isSameRecord } = this.#form;
       const isCurrent = !current.isOutdated && this.storage.hasNewKey?.(this.keyPrefix + key, current.revision) !== true;
-      if (
-        "keep" in change ||
-        (isCurrent && (await this.#slicer.stage(change, () => isUnchanged(this.#declaration, change.write, current.object))))
-      )
-        return { done: { state: current, change: "kept" } };
+      const isLikeCurrent = (object: KubernetesObject): Promise<boolean> | boolean =>
+        isCurrent && this.#slicer.stage(change, () => isUnchanged(object, current.object));
+      if (isSameRecord === undefined && (await isLikeCurrent(change.write))) return kept;
       const { ttlSeconds } = this.#placement;
       const { value, object } = await this.#slicer.stage(change, () => this.#form.write(change.write, signal));
+      if (isSameRecord !== undefined && (await isLikeCurrent(object))) {
+        const { record } = await this.storage.get(this.keyPrefix + key, { signal });
+        if (record?.revision !== current.revision) return { lost: record };
+        if (isSameRecord(record.value, value)) return kept;
+      }
       const write = this.#written?.expect(key, value, object);
       const outcome = await this.storage.replace(this.keyPrefix + key, value, current.revision, { signal, ttlSeconds });
       if (!outcome.done) return { lost: outcome.current };
@@ -206,6 +214,7 @@ export class ObjectStore {
     first: CachedObject | undefined,
     signal: AbortSignal | undefined,
     attempt: (current: CachedObject) => Promise<{ done: ChangeResult } | { lost: StoredRecord | undefined }>,
+    hasTurn = false,
   ): Promise<ChangeResult> {
     let current = first;
     let isFresh = false;
@@ -216,7 +225,7 @@ export class ObjectStore {
       return stored;
     };
     current ??= await refresh();
-    for (;;) {
+    for (let losses = 0; ;) {
       signal?.throwIfAborted();
       let result: Awaited<ReturnType<typeof attempt>>;
       try {
@@ -236,6 +245,10 @@ export class ObjectStore {
         continue;
       }
       if (result.lost === undefined) throw this.#notFound(key);
+      if (++losses === 2 && !hasTurn) {
+        const turn = this.#turns.run(key, () => this.#guarded(key, undefined, signal, attempt, true));
+        return signal === undefined ? turn : unlessAborted(turn, signal);
+      }
       current = await this.#decode(result.lost, signal);
       isFresh = true;
     }
@@ -250,13 +263,11 @@ function copyShell(object: KubernetesObject): KubernetesObject {
   return { ...object, metadata: { ...object.metadata } };
 }
 
-function isUnchanged({ definition }: ResourceDeclaration, next: KubernetesObject, current: KubernetesObject): boolean {
+function isUnchanged(next: KubernetesObject, current: KubernetesObject): boolean {
   // Kind and version are the resource's, whether the object names them or not.
   const { apiVersion: _nextVersion, kind: _nextKind, metadata: nextMeta, ...nextRest } = next;
   const { apiVersion: _currentVersion, kind: _currentKind, metadata: currentMeta, ...currentRest } = current;
-  // A custom resource is stored as JSON, in which null and an empty list are values.
-  const isSame = definition === undefined ? semanticEqual(nextRest, currentRest) : equalJSON(defined(nextRest), defined(currentRest));
-  if (!isSame) return false;
+  if (!semanticEqual(nextRest, currentRest)) return false;
   const { resourceVersion: _next, ...nextOther } = nextMeta ?? {};
   const { resourceVersion: _current, ...currentOther } = currentMeta ?? {};
   return semanticEqual(nextOther, currentOther);

@@ -5,6 +5,7 @@ import {
   type KubernetesObject,
   type ResourceDeclaration,
   type StoragePlacement,
+  semanticEqual,
 } from "@lenj/apimachinery";
 import type { ObjectCodec } from "../core/codec.js";
 import type { ObjectStorage } from "../core/storage.js";
@@ -22,7 +23,9 @@ export interface VersionForm {
   write(object: KubernetesObject, signal?: AbortSignal): Awaitable<{ readonly value: Uint8Array; readonly object: KubernetesObject }>;
   /** An object is written as it is served, and read the same. */
   readonly isDirect?: boolean;
-  /** The record that `read` gave this for has another version than it would be written in now. */
+  /** Present where equal objects can have different records, and different objects the same. */
+  isSameRecord?(a: Uint8Array, b: Uint8Array): boolean;
+  /** The record that `read` gave this for would be encrypted otherwise now. */
   isOutdated?(read: KubernetesObject): boolean;
 }
 
@@ -37,7 +40,7 @@ export function formOver(storage: Pick<ObjectStorage, "isOutdated">, form: Versi
       if (storage.isOutdated?.(value) === true) outdated.add(object);
       return object;
     },
-    isOutdated: (read) => outdated.has(read) || form.isOutdated?.(read) === true,
+    isOutdated: (read) => outdated.has(read),
   };
 }
 
@@ -56,10 +59,12 @@ export interface VersionSource {
 /** All served versions of one built-in resource, in the order given. */
 export function builtinVersions(codec: ObjectCodec, versions: readonly ResourceDeclaration[]): VersionSource[] {
   const main = versions.find(({ storage }) => storage?.conversion === undefined) ?? (versions[0] as ResourceDeclaration);
-  const { gvk } = main.storage as StoragePlacement;
+  const { gvk, upgrade } = main.storage as StoragePlacement;
   const others = versions.filter((version) => version !== main);
   const decode = (value: Uint8Array): KubernetesObject => {
     const decoded = codec.decodeStored(value);
+    if (upgrade !== undefined && decoded.apiVersion !== formatAPIVersion(gvk.group, gvk.version))
+      return codec.normalize(upgrade(decoded), gvk).object;
     // An older server may have stored one of the other versions.
     const written = others.find(({ gvk: { group, version } }) => formatAPIVersion(group, version) === decoded.apiVersion);
     const object = written?.storage?.conversion?.toStorage(decoded) ?? decoded;
@@ -97,6 +102,7 @@ export function builtinVersions(codec: ObjectCodec, versions: readonly ResourceD
         : {
             read,
             toServed: (objects) => objects.map((object) => conversion.fromStorage(object)),
+            isSameRecord: (a, b) => semanticEqual(decode(a), decode(b)),
             write: (object) => {
               const stored = conversion.toStorage(object);
               return { value: codec.encodeStored(stored, gvk), object: conversion.fromStorage(stored) };

@@ -72,18 +72,23 @@ const protobufEvent = sharingLast(({ codec, declaration }, { state, type }) =>
 );
 
 /** An empty object of the kind, with the fields that are always shown. */
+export function blankObject(
+  codec: ObjectCodec,
+  { gvk, definition, blank }: ResourceDeclaration,
+  metadata?: KubernetesObject["metadata"],
+): KubernetesObject {
+  if (definition !== undefined) return withKind(gvk, metadata ? { metadata } : {});
+  const annotations = { ...blank?.metadata?.annotations, ...metadata?.annotations };
+  return withKind(gvk, codec.settle({ ...blank, metadata: { ...metadata, annotations } }, gvk));
+}
+
 export function bookmarkObject(
   codec: ObjectCodec,
-  { gvk, definition }: ResourceDeclaration,
-  item: Extract<WatchItem, { type: "BOOKMARK" }>,
+  declaration: ResourceDeclaration,
+  { revision, endsInitialEvents }: Extract<WatchItem, { type: "BOOKMARK" }>,
 ): KubernetesObject {
-  const empty = withKind(gvk, {
-    metadata: {
-      resourceVersion: String(item.revision),
-      ...(item.endsInitialEvents && { annotations: { "k8s.io/initial-events-end": "true" } }),
-    },
-  });
-  return definition === undefined ? withKind(gvk, codec.settle(empty, gvk)) : empty;
+  const mark = endsInitialEvents && { annotations: { "k8s.io/initial-events-end": "true" } };
+  return blankObject(codec, declaration, { resourceVersion: String(revision), ...mark });
 }
 
 /** Turns an item into the Table or metadata-only document the client asked for. */
@@ -103,19 +108,21 @@ function documentMaker({ declaration, codec, representation, includeObject, nowM
           { resourceVersion: object.metadata?.resourceVersion ?? "" },
           options,
         );
-        return item.type === "BOOKMARK" && item.endsInitialEvents ? bookmarkTable(table, object, transform.apiVersion) : table;
+        return item.type === "BOOKMARK" && item.endsInitialEvents
+          ? bookmarkTable(table, partialMetadata(declaration, object, transform.apiVersion))
+          : table;
       }
       case "object":
         return object;
       default:
-        return partialMetadata(object, transform.apiVersion);
+        return partialMetadata(declaration, object, transform.apiVersion);
     }
   };
 }
 
 /** The end of the initial events is told by an annotation, which a Table can carry only on a row's object. Source: handlers/response.go. */
-function bookmarkTable(table: object, object: KubernetesObject, apiVersion: string): object {
-  return { ...table, rows: [{ cells: [], object: partialMetadata(object, apiVersion) }] };
+function bookmarkTable(table: object, object: object): object {
+  return { ...table, rows: [{ cells: [], object }] };
 }
 
 /** Frames of a four byte length each, holding a metav1.WatchEvent. Source: serializer/protobuf, framer.NewLengthDelimitedFrameWriter. */
@@ -125,7 +132,7 @@ function protobufEncoder(encoding: WatchEncoding): WatchEncoder {
   const encodeItem = (item: WatchItem): Uint8Array => {
     const object = item.type === "BOOKMARK" ? bookmarkObject(codec, declaration, item) : item.state.object;
     if (transform.as !== "object")
-      return codec.encodeProtobuf(partialMetadata(object, transform.apiVersion) as KubernetesObject, {
+      return codec.encodeProtobuf(partialMetadata(declaration, object, transform.apiVersion) as KubernetesObject, {
         group: "meta.k8s.io",
         version: transform.apiVersion.slice("meta.k8s.io/".length),
         kind: "PartialObjectMetadata",

@@ -103,6 +103,8 @@ export function tableOf(
   };
 }
 
+type Shown = Pick<ResourceDeclaration, "gvk" | "fieldAnnotations">;
+
 export function tableRowOf(
   declaration: Pick<ResourceDeclaration, "gvk" | "table">,
   object: KubernetesObject,
@@ -116,19 +118,22 @@ export function tableRowOf(
   };
 }
 
-function rowObject(declaration: Pick<ResourceDeclaration, "gvk">, object: KubernetesObject, options: TableOptions): unknown {
+function rowObject(declaration: Shown, object: KubernetesObject, options: TableOptions): unknown {
   switch (options.includeObject) {
     case "None":
       return null;
     case "Object":
       return withKind(declaration.gvk, object);
     case "Metadata":
-      return partialMetadata(object, options.apiVersion);
+      return partialMetadata(declaration, object, options.apiVersion);
   }
 }
 
-export function partialMetadata(object: KubernetesObject, apiVersion: string): object {
-  return { kind: "PartialObjectMetadata", apiVersion, metadata: object.metadata ?? {} };
+export function partialMetadata({ fieldAnnotations }: Shown, { metadata = {} }: KubernetesObject, apiVersion: string): object {
+  const partial = { kind: "PartialObjectMetadata", apiVersion, metadata };
+  if (fieldAnnotations === undefined) return partial;
+  const own = Object.entries(metadata.annotations ?? {}).filter(([name]) => !fieldAnnotations.includes(name));
+  return { ...partial, metadata: { ...metadata, annotations: own.length === 0 ? undefined : Object.fromEntries(own) } };
 }
 
 export function withKind(kind: GroupVersionKind, object: KubernetesObject): KubernetesObject {

@@ -10,8 +10,9 @@ import { getObject } from "../handlers/get.js";
 import type { ResourceRequest } from "../handlers/handler-context.js";
 import { listObjects } from "../handlers/list.js";
 import { replaceObject } from "../handlers/update.js";
+import { blankObject } from "./encode-watch.js";
 import { readDeleteOptions, readObjectBody, writeOptions } from "./request-body.js";
-import { representationFor, sendDocument, sendState } from "./respond.js";
+import { representationFor, sendDocument, sendObject, sendState } from "./respond.js";
 import { sendList } from "./send-list.js";
 import { servePatch } from "./serve-patch.js";
 import { serveWatch } from "./serve-watch.js";
@@ -88,7 +89,8 @@ async function serveDelete({ context, call, exchange, answer }: ResourceRequest)
   const { declaration } = call.endpoint;
   const representation = representationFor(answer, declaration.gvk, true);
   const options = await readDeleteOptions(context, exchange, call);
-  const { state, isGone } = await deleteObject(context, call, options);
+  const { state, isGone, isBlank } = await deleteObject(context, call, options);
+  if (isBlank) return sendObject(answer, 200, declaration, blankObject(context.codec, declaration), representation);
   if (!isGone || declaration.returnsDeletedObject)
     return sendState(answer, !isGone && options.orphanDependents === false ? 202 : 200, declaration, state, representation);
   const document = newDeleteSuccess(groupResourceOf(call), call.name, state.object.metadata?.uid ?? "");

@@ -7,6 +7,7 @@ import {
   newBadRequest,
   newInternalError,
   newNotAcceptable,
+  newPlainError,
   newServiceUnavailable,
   newTimeout,
   parseAPIVersion,
@@ -89,13 +90,14 @@ export async function sendObject(
     case "PartialObjectMetadataList":
       throw newWrongForm(transform.as, shape);
     default:
-      return sendDocument(answer, code, partialMetadata(object, transform.apiVersion), representation);
+      return sendDocument(answer, code, partialMetadata(shape, object, transform.apiVersion), representation);
   }
 }
 
 /** For the metadata of a list where the response is one object, or the reverse. A write has happened by then. */
 export function newWrongForm(form: string, { gvk, definition }: Pick<ResourceDeclaration, "gvk" | "definition">): StatusError {
   const isList = form === "PartialObjectMetadata";
+  if (definition && !isList) return newPlainError("content is not a list");
   const type = definition ? "unstructured.Unstructured" : `${gvk.group.replace(/\..*/, "").replace(/^(events)?$/, "core")}.${gvk.kind}`;
   const message = `you requested ${form}, but the requested object is ${isList ? `a list (*${type}List)` : `not a list (*${type})`}`;
   return new StatusError({ ...newNotAcceptable([]).status, message });

@@ -99,11 +99,11 @@ function encodeList({ call, answer }: ListRequest, result: ListResult, { encodin
   const kind = { ...parseAPIVersion(apiVersion), kind: "PartialObjectMetadataList" };
   if (encoding !== "protobuf" || !codec.hasProtobuf(kind))
     return asText({ kind: kind.kind, apiVersion, metadata, items: states.length === 0 ? null : [] }, (object) =>
-      partialMetadata(object, apiVersion),
+      partialMetadata(declaration, object, apiVersion),
     );
   const itemKind = { ...kind, kind: "PartialObjectMetadata" };
   const encodeItem = ({ object }: CachedObject): Uint8Array => {
-    const message = codec.encodeMessage(partialMetadata(object, apiVersion), itemKind);
+    const message = codec.encodeMessage(partialMetadata(declaration, object, apiVersion), itemKind);
     return concatBytes([fieldHead(2, message.length), message]);
   };
   return { encoding, pieces: encodeItemsProtobuf(codec, { kind, meta: metadata, states }, encodeItem) };

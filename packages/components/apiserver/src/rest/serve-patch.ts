@@ -35,7 +35,7 @@ const patchTypes: Readonly<Record<string, PatchType>> = {
 
 export const patchTypeOf = (exchange: Exchange): PatchType | undefined => patchTypes[mediaTypeOf(exchange.header("content-type"))];
 
-export type ReadPatch = Pick<PatchRequest, "type" | "patch" | "text" | "strictProblems">;
+export type ReadPatch = Pick<PatchRequest, "type" | "patch" | "text" | "strictProblems" | "syntaxError">;
 
 export async function readPatch(context: HandlerContext, exchange: Exchange): Promise<ReadPatch> {
   const type = patchTypeOf(exchange);

@@ -1,4 +1,5 @@
 // One write as the admission plugins see it, for their tests.
+import { semanticEqual } from "@lenj/apimachinery";
 import type { AdmissionOperation, MutatingAttributes } from "../admission/ports.js";
 import type { KubeObject, UserInfo } from "../auth/ports.js";
 
@@ -42,7 +43,11 @@ export function testWrite({ operation = "CREATE", of, namespace = "", name, obje
     },
     isReinvocation: false,
     requestReinvocation: () => {},
-    replaceObject: (next) => Object.assign(object ?? {}, next),
+    replaceObject: (next) => {
+      const isChanged = !semanticEqual(object, next);
+      Object.assign(object ?? {}, next);
+      return isChanged;
+    },
     warnings,
     auditAnnotations,
   };

@@ -46,7 +46,7 @@ const time = "2026-01-01T00:00:00Z";
 type Widget = KubernetesObject & { spec?: Record<string, unknown> };
 const widget = (spec: object): Widget => ({ ...blank, metadata: { name: "x" }, spec: spec as Record<string, unknown> });
 const apply = (live: Widget | undefined, manager: string, spec: object, force = false): Widget =>
-  applyConfiguration(endpoint, live, widget(spec), { manager, time, force });
+  applyConfiguration(endpoint, live, widget(spec), { manager, now: () => time, force }).object;
 const applyAll = (...steps: [manager: string, spec: object][]): unknown => {
   let live: Widget | undefined;
   for (const [manager, spec] of steps) live = apply(live, manager, spec);
@@ -145,7 +145,7 @@ describe("trackUpdate()", () => {
   it("moves what changed to the writer, and forgets what is gone", () => {
     const live = apply(undefined, "a", { size: 1, labels: { x: "1", y: "1" } });
     const next: Widget = { ...live, spec: { size: 2, labels: { x: "1" } } };
-    const entries = trackUpdate(endpoint, { old: live, next }, { manager: "b", time });
+    const entries = trackUpdate(endpoint, { old: live, next }, { manager: "b", now: () => time });
     expect(entries.map(({ manager, fieldsV1 }) => [manager, fieldsV1])).toEqual([
       ["a", { "f:spec": { "f:labels": { "f:x": {} } } }],
       ["b", { "f:spec": { "f:size": {} } }],
@@ -162,7 +162,7 @@ describe("trackUpdate()", () => {
     };
     const live: Widget = { ...widget({ color: { r: "1" } }), metadata: { name: "x", managedFields: [entry] } };
     const next: Widget = { ...live, spec: { color: { r: "1" }, size: 1 } };
-    const [updated] = trackUpdate(endpoint, { old: live, next }, { manager: "b", time });
+    const [updated] = trackUpdate(endpoint, { old: live, next }, { manager: "b", now: () => time });
     expect(updated?.fieldsV1).toEqual({ "f:spec": { "f:color": {} } });
   });
 });

@@ -27,8 +27,8 @@ export interface ApplyEndpoint {
 
 export interface WriteMark {
   readonly manager: string;
-  /** RFC 3339. */
-  readonly time: string;
+  /** RFC 3339. Called only for an entry that gets a new time. */
+  readonly now: () => string;
 }
 
 /**
@@ -42,7 +42,7 @@ export function trackUpdate(
 ): ManagedFieldsEntry[] {
   const owners = presentOwners(endpoint, old, next);
   if (owners.size === 0 && old !== undefined) return [];
-  const change = { old: typed(endpoint, old ?? endpoint.blank), next: typed(endpoint, next), versions: endpoint.versions, time: mark.time };
+  const change = { old: typed(endpoint, old ?? endpoint.blank), next: typed(endpoint, next), versions: endpoint.versions, now: mark.now };
   return writeOwners(ownersAfterUpdate(owners, { ...change, writer: writerOf(endpoint, mark.manager, "Update") }));
 }
 
@@ -71,23 +71,29 @@ export interface ApplyRequest extends WriteMark {
   readonly force: boolean;
 }
 
+export interface AppliedConfiguration {
+  readonly object: KubernetesObject;
+  /** In more than its managedFields. */
+  readonly isChanged: boolean;
+}
+
 /**
- * `config` laid over `live` (undefined: does not exist yet), with its managedFields. The result is to be decoded and defaulted like any
- * body; it shares parts with both. Throws StatusError Conflict, or TypeMismatch for a configuration that does not fit the type.
+ * `config` laid over `live` (undefined: does not exist yet), with its managedFields. The result shares parts with both. If it changed, it is
+ * to be decoded and defaulted like any body. Throws StatusError Conflict, or TypeMismatch for a configuration that does not fit the type.
  */
 export function applyConfiguration(
   endpoint: ApplyEndpoint,
   live: KubernetesObject | undefined,
   config: KubernetesObject,
   request: ApplyRequest,
-): KubernetesObject {
+): AppliedConfiguration {
   const given: Typed = { value: config as JSONObject, shape: endpoint.shape };
   checkType(given);
   const present = typed(endpoint, live ?? endpoint.blank);
   const owners = ownersBefore(endpoint, live, present, request);
   const writer = writerOf(endpoint, request.manager, "Apply");
   const attempt = (force: boolean): Applied =>
-    apply(owners, present, given, { versions: endpoint.versions, writer, time: request.time, force });
+    apply(owners, present, given, { versions: endpoint.versions, writer, now: request.now, force });
   const applied = refusing(
     () => attempt(request.force),
     present,
@@ -96,19 +102,15 @@ export function applyConfiguration(
   );
   const value = request.manager === clientSideManager ? withLastApplied(applied.object.value, config as JSONObject) : applied.object.value;
   const object = value as KubernetesObject;
-  return { ...object, metadata: { ...object.metadata, managedFields: writeOwners(applied.owners) } };
+  const metadata = { ...object.metadata, managedFields: writeOwners(applied.owners) };
+  return { object: { ...object, metadata }, isChanged: applied.object !== present };
 }
 
-function ownersBefore(
-  endpoint: ApplyEndpoint,
-  live: KubernetesObject | undefined,
-  present: Typed,
-  { time }: WriteMark,
-): Map<string, Owner> {
+function ownersBefore(endpoint: ApplyEndpoint, live: KubernetesObject | undefined, present: Typed, { now }: WriteMark): Map<string, Owner> {
   const owners = storedOwners(live?.metadata?.managedFields);
   if (owners.size > 0 || live === undefined) return owners;
   const writer = writerOf(endpoint, "before-first-apply", "Update");
-  return ownersAfterUpdate(owners, { old: typed(endpoint, endpoint.blank), next: present, versions: endpoint.versions, writer, time });
+  return ownersAfterUpdate(owners, { old: typed(endpoint, endpoint.blank), next: present, versions: endpoint.versions, writer, now });
 }
 
 function refusing(attempt: () => Applied, live: Typed, { manager }: WriteMark, takeOver: () => Applied): Applied {

@@ -197,9 +197,9 @@ function ours(steps: readonly Step[]): Outcome[] {
     try {
       if (step.apply) {
         checkType(next);
-        ({ object: live, owners } = apply(owners, live, next, { versions, writer, time: "", force: step.force }));
+        ({ object: live, owners } = apply(owners, live, next, { versions, writer, now: () => "", force: step.force }));
       } else {
-        owners = ownersAfterUpdate(owners, { old: live, next, versions, writer, time: "" });
+        owners = ownersAfterUpdate(owners, { old: live, next, versions, writer, now: () => "" });
         live = next;
       }
     } catch (error) {

@@ -20,8 +20,8 @@ export interface Change {
   readonly next: Typed;
   readonly versions: Versions;
   readonly writer: Writer;
-  /** RFC 3339. */
-  readonly time: string;
+  /** RFC 3339. Called only for an entry that gets a new time. */
+  readonly now: () => string;
 }
 
 /** Someone else's fields that a configuration would change. */
@@ -50,14 +50,14 @@ const nobodysFields = setOfFields([
 
 /** The owners after a create, update or patch. */
 export function ownersAfterUpdate(owners: Owners, change: Change): Map<string, Owner> {
-  const { versions, writer, time } = change;
+  const { versions, writer, now } = change;
   const present = reconciled(owners, change.old, versions);
   const { rest, comparison } = takeChanged(present, change);
   const gained = difference(union(comparison.modified, comparison.added), nobodysFields);
   if (!isEmptySet(gained)) {
     const identity = identityOf(writer);
     const before = rest.get(identity);
-    rest.set(identity, { ...writer, time, fields: before === undefined ? gained : union(gained, before.fields) });
+    rest.set(identity, { ...writer, time: now(), fields: before === undefined ? gained : union(gained, before.fields) });
   }
   capUpdaters(rest);
   return rest;
@@ -74,21 +74,21 @@ export function apply(
   owners: Owners,
   live: Typed,
   config: Typed,
-  request: Pick<Change, "versions" | "writer" | "time"> & { readonly force: boolean },
+  request: Pick<Change, "versions" | "writer" | "now"> & { readonly force: boolean },
 ): Applied {
-  const { versions, writer, force, time } = request;
+  const { versions, writer, force, now } = request;
   const identity = identityOf(writer);
   const present = reconciled(owners, live, versions);
   const last = present.get(identity);
   const named = claimedFields(config);
-  const claim = versions.written?.(named) ?? named;
+  const claim = versions.written?.(named, writer.apiVersion) ?? named;
   present.set(identity, { ...writer, time: last?.time, fields: claim });
   const object = prune(merge(live, config), { owners: present, last, apiVersion: writer.apiVersion, versions });
   const { rest, conflicts } = takeChanged(present, { old: live, next: object, versions, writer }, identity);
   if (conflicts.length > 0 && !force) throw new ApplyConflicts(conflicts);
   const isUnchanged = equalJSON(live.value, object.value);
   const own = rest.get(identity);
-  if (own !== undefined) rest.set(identity, claimant(own, last, isUnchanged ? own.time : time));
+  if (own !== undefined) rest.set(identity, claimant(own, last, isUnchanged ? own.time : now()));
   dropEmpty(rest);
   return { object: isUnchanged ? live : object, owners: rest };
 }
@@ -122,9 +122,10 @@ function takeChanged(
   const compared = new Map<string, Comparison | undefined>();
   const comparisonIn = (apiVersion: string): Comparison | undefined => {
     if (!compared.has(apiVersion)) {
-      const before = apiVersion === writer.apiVersion ? old : versions.convert(old, apiVersion);
-      const after = apiVersion === writer.apiVersion ? next : versions.convert(next, apiVersion);
-      compared.set(apiVersion, before && after && filtered(compare(before, after), versions.written));
+      const before = apiVersion === writer.apiVersion ? old : versions.convert(old, apiVersion, "failed to convert old object: ");
+      const after = apiVersion === writer.apiVersion ? next : versions.convert(next, apiVersion, "failed to convert new object: ");
+      const { written } = versions;
+      compared.set(apiVersion, before && after && filtered(compare(before, after), written && ((fields) => written(fields, apiVersion))));
     }
     return compared.get(apiVersion);
   };

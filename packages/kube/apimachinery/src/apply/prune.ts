@@ -4,7 +4,7 @@
 // Source: sigs.k8s.io/structured-merge-diff merge/update.go prune.
 import { difference, type FieldSet, intersection, isEmptySet, leaf, union } from "./field-set.js";
 import { claimedFields } from "./owned-fields.js";
-import type { Owner, Owners } from "./owners.js";
+import { identityOf, type Owner, type Owners } from "./owners.js";
 import { withNamedFields } from "./reconcile.js";
 import { remove } from "./remove.js";
 import type { Typed } from "./values.js";
@@ -19,9 +19,11 @@ export interface Pruning {
   readonly versions: Versions;
 }
 
+const failed = "failed to prune fields: ";
+
 export function prune(merged: Typed, { owners, last, apiVersion, versions }: Pruning): Typed {
   if (last === undefined || isEmptySet(last.fields) || keepsAll(owners, last)) return merged;
-  const whole = versions.convert(merged, last.apiVersion);
+  const whole = versions.convert(merged, last.apiVersion, `${failed}failed to convert merged object to last applied version: `);
   if (whole === undefined) return merged;
   const had = withNamedFields(last.fields, whole.shape);
   const owned = addOwned(whole, remove(whole, had), { owners, last, versions });
@@ -31,13 +33,13 @@ export function prune(merged: Typed, { owners, last, apiVersion, versions }: Pru
   return versions.convert(remove(whole, gone), apiVersion) ?? merged;
 }
 
-/** The usual case: the configuration names all that it named before. */
+/** The usual case: there is nothing to convert, and the configuration names all that it named before. */
 function keepsAll(owners: Owners, last: Owner): boolean {
-  for (const { manager, operation, apiVersion, subresource, fields } of owners.values()) {
-    const isSame = manager === last.manager && operation === last.operation && subresource === last.subresource;
-    if (isSame && apiVersion === last.apiVersion) return isEmptySet(difference(last.fields, fields));
-  }
-  return false;
+  const all = [...owners.values()];
+  const own = owners.get(identityOf(last));
+  return (
+    all.every(({ apiVersion }) => apiVersion === last.apiVersion) && own !== undefined && isEmptySet(difference(last.fields, own.fields))
+  );
 }
 
 /** Brings back what anybody owns, version by version; first in that of `pruned`, which may lack what a conversion needs. */
@@ -46,7 +48,11 @@ function addOwned(whole: Typed, pruned: Typed, { owners, last, versions }: { own
   for (const { apiVersion, fields } of owners.values()) byVersion.set(apiVersion, union(byVersion.get(apiVersion) ?? leaf, fields));
   let result = pruned;
   for (const [apiVersion, fields] of byVersion) {
-    const all = versions.convert(whole, apiVersion);
+    const all = versions.convert(
+      whole,
+      apiVersion,
+      `${failed}failed add back owned items: failed to convert merged object at version ${apiVersion}: `,
+    );
     const left = versions.convert(result, apiVersion);
     if (all === undefined || left === undefined) continue;
     const kept = union(allFields(left), withNamedFields(fields, all.shape));
@@ -61,8 +67,8 @@ function allFields(object: Typed): FieldSet {
 
 /** The versions in which a resource is served. */
 export interface Versions {
-  /** The object as `apiVersion` shows it; undefined when that is served no more. */
-  convert(object: Typed, apiVersion: string): Typed | undefined;
-  /** The part of a set that writes through the endpoint at hand can change; absent: all of it. */
-  readonly written?: (fields: FieldSet) => FieldSet;
+  /** The object as `apiVersion` shows it; undefined when that is served no more. `context` begins the message of a failure. */
+  convert(object: Typed, apiVersion: string, context?: string): Typed | undefined;
+  /** The part of a set in that version that writes through the endpoint at hand can change; absent: all of it. */
+  readonly written?: (fields: FieldSet, apiVersion: string) => FieldSet;
 }

@@ -1,6 +1,7 @@
 // What the server does to an object before it first stores it. Source: k8s.io/apiserver pkg/registry/rest/create.go, meta.go.
 import { finishSteps, invariant, type Steps } from "@lenj/base";
 import { newBadRequest, newInvalid } from "../errors/status-error.js";
+import type { FieldError } from "../field/field-error.js";
 import { generateName, generateUID } from "../meta/generate-name.js";
 import { withoutNulls } from "../meta/json.js";
 import { type KubernetesObject, metadataOf, type ObjectMeta } from "../meta/object.js";
@@ -62,23 +63,31 @@ export function beforeCreate<T extends KubernetesObject>(
   object: T,
   context: RequestContext,
 ): string[] {
-  return finishSteps(beforeCreateInSteps(declaration, object, context));
+  prepareCreate(declaration, object, context);
+  return finishSteps(validateCreateInSteps(declaration, object, context));
 }
 
-export function* beforeCreateInSteps<T extends KubernetesObject>(
-  declaration: ResourceDeclaration<T>,
-  object: T,
-  context: RequestContext,
-): Steps<string[]> {
+export function prepareCreate<T extends KubernetesObject>(declaration: ResourceDeclaration<T>, object: T, context: RequestContext): void {
   const meta = metadataOf(object);
   invariant(meta.uid !== undefined && meta.uid !== "", () => "cannot create: system metadata was not initialized");
   ensureNamespace(meta, declaration, context);
-  const { strategy } = declaration;
   if (declaration.hasGeneration) meta.generation = 1;
-  strategy.prepareForCreate?.(object, context);
+  declaration.strategy.prepareForCreate?.(object, context);
+}
+
+/** `found`: errors that the caller has found in the prepared object. */
+export function* validateCreateInSteps<T extends KubernetesObject>(
+  declaration: ResourceDeclaration<T>,
+  object: T,
+  context: RequestContext,
+  found: readonly FieldError[] = [],
+): Steps<string[]> {
+  const meta = metadataOf(object);
+  const { strategy } = declaration;
   const given = declaration.definition === undefined ? withoutNulls(object) : object;
   // The kind's own messages come first; the looser rule for names is the backstop.
   const own = [
+    ...found,
     ...validateObjectMeta(meta, { namespaced: declaration.scope === "Namespaced", validateName: declaration.validateName }),
     ...(declaration.needsQualifiedFinalizers === true ? validateFinalizerDomains(meta) : []),
     ...(strategy.validateInSteps ? yield* strategy.validateInSteps(given) : (strategy.validateCreate?.(given, context) ?? [])),

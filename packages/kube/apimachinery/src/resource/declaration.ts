@@ -73,6 +73,8 @@ export interface StoragePlacement {
   readonly gvk: GroupVersionKind;
   /** Present only when the stored form differs from the served one. */
   readonly conversion?: StorageConversion | undefined;
+  /** For a record in a version that is not served, as upstream writes them. */
+  readonly upgrade?: (object: KubernetesObject) => KubernetesObject;
   /** Objects vanish by themselves after so many seconds (events). */
   readonly ttlSeconds?: number | undefined;
 }
@@ -127,6 +129,10 @@ export interface ResourceDeclaration<T extends KubernetesObject = KubernetesObje
   readonly needsQualifiedFinalizers?: boolean;
   /** Sets every default that a stored or submitted object may lack. Idempotent. */
   defaults(object: T): void;
+  /** What an empty object shows beyond its schema, as in a bookmark: upstream holds these fields without a way to leave them out. */
+  readonly blank?: KubernetesObject & { readonly spec?: object };
+  /** Annotations that stand for fields which this version lacks. The metadata alone does not show them. */
+  readonly fieldAnnotations?: readonly string[];
   /** A copy without what is stored but not shown, if the object has anything of that kind. */
   decorate?(object: T): KubernetesObject | undefined;
   /** Defaults that make sense for new objects only (a Pod's enableServiceLinks is not one; a generated selector is). */

@@ -21,14 +21,15 @@ export function beforeUpdate<T extends KubernetesObject>(
   strategy: UpdateStrategy<T>,
   objects: { object: T; old: T; context: RequestContext },
 ): string[] {
-  return finishSteps(beforeUpdateInSteps(declaration, strategy, objects));
+  prepareUpdate(declaration, strategy, objects);
+  return finishSteps(validateUpdateInSteps(declaration, strategy, objects));
 }
 
-export function* beforeUpdateInSteps<T extends KubernetesObject>(
+export function prepareUpdate<T extends KubernetesObject>(
   declaration: ResourceDeclaration<T>,
   strategy: UpdateStrategy<T>,
   objects: { object: T; old: T; context: RequestContext },
-): Steps<string[]> {
+): void {
   const { object, old, context } = objects;
   const oldMeta = metadataOf(old);
   const given = metadataOf(object);
@@ -43,6 +44,16 @@ export function* beforeUpdateInSteps<T extends KubernetesObject>(
   if (oldMeta.creationTimestamp) meta.creationTimestamp = oldMeta.creationTimestamp;
   if (oldMeta.deletionTimestamp) meta.deletionTimestamp = oldMeta.deletionTimestamp;
   if (meta.deletionGracePeriodSeconds === undefined) assign(meta, "deletionGracePeriodSeconds", oldMeta.deletionGracePeriodSeconds);
+}
+
+/** `found`: errors that the caller has found in the prepared object. */
+export function* validateUpdateInSteps<T extends KubernetesObject>(
+  declaration: ResourceDeclaration<T>,
+  strategy: UpdateStrategy<T>,
+  { object, old, context }: { object: T; old: T; context: RequestContext },
+  found: readonly FieldError[] = [],
+): Steps<string[]> {
+  const [meta, oldMeta] = [metadataOf(object), metadataOf(old)];
   const isCustom = declaration.definition !== undefined;
   const after = isCustom ? object : withoutNulls(object);
   yield;
@@ -50,6 +61,7 @@ export function* beforeUpdateInSteps<T extends KubernetesObject>(
   // Custom resources have their own ratcheting, and a subresource may refuse an object as such.
   const sparesAll = !isCustom && (strategy === declaration.strategy || strategy.keepsGeneration === true);
   const errors = [
+    ...found,
     ...validateObjectMeta(meta, { namespaced: declaration.scope === "Namespaced", validateName: nameIsPathSegment }),
     ...validateObjectMetaUpdate(meta, oldMeta),
     ...(meta.generateName && meta.generateName !== oldMeta.generateName ? declaration.validateName(meta.generateName, true) : []).map(

@@ -11,6 +11,7 @@ export {
   validateDefinitionSchemaInSteps,
 } from "./custom/definition-schema.js";
 export { findField } from "./custom/field-path.js";
+export { validateStructuralInSteps } from "./custom/invariants.js";
 export type { JSONSchemaProps } from "./custom/props.js";
 export {
   type CustomResourceRules,

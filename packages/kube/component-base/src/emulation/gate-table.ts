@@ -15,11 +15,11 @@
 // Source: test/compatibility_lifecycle/reference of Kubernetes 1.35 to 1.37, the metrics of kube-apiserver 1.33 and 1.34, client-go/features.
 export const gateRows: string = `
 AllAlpha 00000 off
-AggregatedDiscoveryRemoveBetaType 11TTT off
+AggregatedDiscoveryRemoveBetaType 11TTT on
 AllowDNSOnlyNodeCSR 00000 off
 AllowInsecureKubeletCertificateSigningRequests 00000 off
 AllowOverwriteTerminationGracePeriodSeconds 00FFF off
-AllowParsingUserUIDFromCertAuth 11111 off
+AllowParsingUserUIDFromCertAuth 11111 on
 AllowServiceExternalIPs ...11 on
 AllowServiceLBStatusOnNonLB 00... off
 AllowUnsafeMalformedObjectDeletion 00001 off
@@ -47,9 +47,9 @@ CloudControllerManagerWatchBasedRoutesReconciliation ..000 off
 CloudControllerManagerWebhook 00000 off
 ClusterTrustBundle 00001 off
 ClusterTrustBundleProjection 00001 off
-ComponentFlagz 00011 off
+ComponentFlagz 00011 both
 ComponentSLIs TTTTT on
-ComponentStatusz 00011 off
+ComponentStatusz 00011 both
 CompositePodGroup ....0 off
 ConcurrentWatchObjectDecode 00001 internal
 ConsistentListFromCache 1TTTT internal
@@ -102,7 +102,7 @@ DRAPrioritizedList 0111T api 1.34
 DRAResourceClaimDeviceStatus 1111T api 1.34
 DRAResourceClaimGranularStatusAuthorization ...11 on
 DRAResourcePoolStatus ...00 off
-DRASchedulerFilterTimeout .1111 off
+DRASchedulerFilterTimeout .1111 both
 DRAWorkloadResourceClaims ...00 off
 DynamicResourceAllocation 01TTT api 1.34
 ElasticIndexedJob TTTTT on
@@ -146,7 +146,7 @@ InPlacePodVerticalScalingSchedulerPreemption ....0 off
 InterPodAffinityHostnameFastPath ....0 internal
 InTreePluginPortworxUnregister 000.. off
 JobBackoffLimitPerIndex TTTTT on
-JobManagedBy 11TTT on
+JobManagedBy 11TTT both
 JobPodReplacementPolicy 1TTTT on
 JobSuccessPolicy TTTTT on
 KMSv1 00000 off
@@ -203,7 +203,7 @@ PersistentVolumeClaimUnusedSinceTime ...01 off
 PLEGOnDemandRelist ...1T internal
 PodAndContainerStatsFromCRI 00000 off
 PodCertificateRequest .0001 off
-PodDeletionCost 11111 on
+PodDeletionCost 11111 both
 PodDisruptionConditions TTTTT on
 PodGroupPreemptionPolicy ....0 off
 PodIndexLabel TTTTT on
@@ -250,7 +250,7 @@ SELinuxChangePolicy 111TT off
 SELinuxMount 00001 off
 SELinuxMountReadWriteOncePod 111TT off
 SeparateCacheWatchRPC 000FF internal
-SeparateTaintEvictionController 1TTTT on
+SeparateTaintEvictionController 1TTTT internal
 ServiceAccountNodeAudienceRestriction 11111 on
 ServiceAccountTokenJTI TTTTT on
 ServiceAccountTokenNodeBinding TTTTT on

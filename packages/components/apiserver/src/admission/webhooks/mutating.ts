@@ -1,7 +1,7 @@
 // Lets mutating webhooks change the object, one after the other.
 // Source: k8s.io/apiserver pkg/admission/plugin/webhook/mutating.
 
-import { applyJSONPatch, cloneJSON, newInternalError, semanticEqual } from "@lenj/apimachinery";
+import { applyJSONPatch, cloneJSON, newInternalError } from "@lenj/apimachinery";
 import { annotationJSON } from "../../audit/notes.js";
 import type { KubeObject } from "../../auth/ports.js";
 import { Rounds } from "../matching/rounds.js";
@@ -48,15 +48,13 @@ export function mutatingWebhooks(tools: AdmissionDependencies & AdmissionTools):
   };
 
   const patched = async ({ objects }: Invocation, patch: readonly object[], write: MutatingAttributes): Promise<boolean> => {
-    const old = cloneJSON(write.object);
     let next: KubeObject;
     try {
       next = applyJSONPatch(cloneJSON(objects.object) as never, patch as never) as KubeObject;
     } catch (error) {
       throw newInternalError(error);
     }
-    write.replaceObject(await convertTo(tools.resources, write, next, write.kind));
-    return !semanticEqual(old, write.object);
+    return write.replaceObject(await convertTo(tools.resources, write, next, write.kind));
   };
 
   return {

@@ -60,14 +60,17 @@ export function validateDeviceClaim(claim: resourcev1.DeviceClaim, path: FieldPa
   ];
 }
 
-export function validateReference(reference: string, { requests = [] }: resourcev1.DeviceClaim, path: FieldPath): FieldError[] {
+export function validateReference(reference = "", { requests = [] }: resourcev1.DeviceClaim, path: FieldPath): FieldError[] {
   const isKnown = requests.some(
     ({ name, firstAvailable = [] }) =>
       reference === name || firstAvailable.some((alternative) => reference === `${name}/${alternative.name}`),
   );
-  return isKnown
-    ? []
-    : [invalid(path, reference, "must be the name of a request in the claim or the name of a request and a subrequest separated by '/'")];
+  const names = reference.split("/");
+  const why = "must be the name of a request in the claim or the name of a request and a subrequest separated by '/'";
+  return [
+    ...(names.length > 2 ? [] : names.flatMap((name) => checkRule(name, path, isDNS1123Label))),
+    ...(isKnown ? [] : [invalid(path, reference, why)]),
+  ];
 }
 
 export function validateReferences(names: readonly string[] | undefined, claim: resourcev1.DeviceClaim, path: FieldPath): FieldError[] {
@@ -78,7 +81,8 @@ function validateConstraint(constraint: resourcev1.DeviceConstraint, path: Field
   const field = constraint.matchAttribute === undefined ? "distinctAttribute" : "matchAttribute";
   const name = constraint[field];
   if (name === undefined && !hasFeature("DRAConsumableCapacity")) return [required(path.child("matchAttribute"))];
-  if (name === undefined) return [required(path, 'exactly one of "matchAttribute" or "distinctAttribute" is required')];
+  if (name === undefined)
+    return [required(path, 'exactly one of "matchAttribute" or "distinctAttribute" is required, but multiple fields are set')];
   const errors = validateAttributeName(name, path.child(field));
   return name.includes("/")
     ? errors

@@ -133,14 +133,17 @@ export function validateAttachment({ spec }: storagev1.VolumeAttachment, old?: s
 }
 
 export function validateAttachmentStatus({ status }: storagev1.VolumeAttachment): FieldError[] {
-  return (["attachError", "detachError"] as const).flatMap((field) => {
+  const errors = (["attachError", "detachError"] as const).flatMap((field) => {
     const { message = "", errorCode } = status?.[field] ?? {};
     const path = FieldPath.of("status", field);
     return [
-      ...(message.length > errorLengthMax ? [tooLong(path.child("message"), errorLengthMax)] : []),
+      // Upstream names the wrong limit.
+      ...(utf8Length(message) > errorLengthMax ? [tooLong(path.child("message"), parametersBytesMax)] : []),
       ...checkRange(errorCode, path.child("errorCode"), 0, 2 ** 31 - 1),
     ];
   });
+  const isLarge = bytesOf(status?.attachmentMetadata ?? {}) > parametersBytesMax;
+  return [...(isLarge ? [tooLong("status.attachmentMetadata", parametersBytesMax)] : []), ...errors];
 }
 
 export function validateStorageClass(object: storagev1.StorageClass, old?: storagev1.StorageClass): FieldError[] {
@@ -181,13 +184,13 @@ function validateTopologies(terms: readonly corev1.TopologySelectorTerm[], path:
   });
 }
 
+const bytesOf = (map: Readonly<Record<string, string>>): number => utf8Length(Object.entries(map).flat().join(""));
+
 function validateParameters(parameters: Readonly<Record<string, string>>, path: FieldPath): FieldError[] {
-  const entries = Object.entries(parameters);
-  if (entries.length > parametersMax) return [tooLong(path, parametersMax)];
-  const bytes = entries.reduce((sum, [key, value]) => sum + utf8Length(key) + utf8Length(value), 0);
+  if (Object.keys(parameters).length > parametersMax) return [tooLong(path, parametersMax)];
   return [
     ...(Object.hasOwn(parameters, "") ? [invalid(path, "", "field can not be empty.")] : []),
-    ...(bytes > parametersBytesMax ? [tooLong(path, parametersBytesMax)] : []),
+    ...(bytesOf(parameters) > parametersBytesMax ? [tooLong(path, parametersBytesMax)] : []),
   ];
 }
 

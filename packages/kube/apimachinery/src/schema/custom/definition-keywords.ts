@@ -91,6 +91,8 @@ function checkListMap(props: JSONSchemaProps, keys: readonly string[], path: Fie
   const keysPath = path.child("x-kubernetes-list-map-keys");
   const items = itemsOf(props);
   if (keys.length === 0) errors.push(required(keysPath, "must not be empty if x-kubernetes-list-type is map"));
+  if (Array.isArray(props.items))
+    return [...errors, invalid(path.child("items"), props.items, "must only have a single schema if x-kubernetes-list-type is map")];
   if (items === undefined) return [...errors, required(path.child("items"), "must have a schema if x-kubernetes-list-type is map")];
   if (items.type !== "object")
     return [

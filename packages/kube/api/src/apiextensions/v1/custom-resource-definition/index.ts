@@ -1,6 +1,7 @@
 import { defineResource, statusSubresource, withStatus } from "@lenj/apimachinery";
 import { type JSONSchemaProps, unrecognizedFormats } from "@lenj/apimachinery/schema";
 import type { apiextensionsv1 } from "@lenj/proto/k8s";
+import { fromBeta } from "./stored-form.js";
 import { validateDefinition, validateDefinitionInSteps, validateDefinitionStatus } from "./validation.js";
 
 const gvk = { group: "apiextensions.k8s.io", version: "v1", kind: "CustomResourceDefinition" } as const;
@@ -14,7 +15,7 @@ export const customResourceDefinition = defineResource<apiextensionsv1.CustomRes
   categories: ["api-extensions"],
   hasGeneration: true,
   allowUnconditionalUpdate: false,
-  storage: { prefix: "apiextensions.k8s.io/customresourcedefinitions" },
+  storage: { prefix: "apiextensions.k8s.io/customresourcedefinitions", upgrade: fromBeta },
   defaults(object) {
     const { spec } = object;
     if (spec === undefined) return;

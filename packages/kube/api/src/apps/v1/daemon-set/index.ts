@@ -27,6 +27,8 @@ import { countOrPercent, validateCollisionCount, validateCounters, validateSelec
 
 const gvk = { group: "apps", version: "v1", kind: "DaemonSet" } as const;
 const specPath = FieldPath.of("spec");
+/** Counts the changes of the template. */
+const templateGeneration = "deprecated.daemonset.template.generation";
 
 export const daemonSet = defineResource<appsv1.DaemonSet>({
   gvk,
@@ -36,6 +38,8 @@ export const daemonSet = defineResource<appsv1.DaemonSet>({
   scope: "Namespaced",
   storageVersionHash: "dd7pWHUlMKQ=",
   hasGeneration: true,
+  fieldAnnotations: [templateGeneration],
+  blank: { metadata: { annotations: { [templateGeneration]: "0" } } },
   defaults: setDefaults,
   strategy: withStatus({
     prepareForCreate: (object) => setTemplateGeneration(object, Math.max(templateGenerationOf(object), 1)),
@@ -95,9 +99,6 @@ function setDefaults(object: appsv1.DaemonSet): void {
   spec.revisionHistoryLimit ??= 10;
   setPodTemplateDefaults(spec.template);
 }
-
-/** Counts the changes of the template. */
-const templateGeneration = "deprecated.daemonset.template.generation";
 
 const templateGenerationOf = ({ metadata }: appsv1.DaemonSet): number => Number(metadata?.annotations?.[templateGeneration]) || 0;
 

@@ -17,6 +17,7 @@ export const deployment = defineResource<appsv1.Deployment>({
   scope: "Namespaced",
   storageVersionHash: "8aSe+NMegvE=",
   hasGeneration: true,
+  blank: { spec: { replicas: 0 } },
   // Annotations count, because they are copied to the replica sets.
   generationChanges: (object, old) =>
     specChanges(object, old) || !semanticEqual(object.metadata?.annotations ?? {}, old.metadata?.annotations ?? {}),

@@ -31,6 +31,7 @@ export const replicaSet = defineResource<appsv1.ReplicaSet>({
   scope: "Namespaced",
   storageVersionHash: "P1RzHs8/mWQ=",
   hasGeneration: true,
+  blank: { spec: { replicas: 0 } },
   defaults({ spec }) {
     if (spec === undefined) return;
     spec.replicas ??= 1;

@@ -29,6 +29,7 @@ export const statefulSet = defineResource<appsv1.StatefulSet>({
   scope: "Namespaced",
   storageVersionHash: "H+vl74LkKdo=",
   hasGeneration: true,
+  blank: { spec: { replicas: 0 } },
   validateName: nameIsDNSLabel,
   defaults: setStatefulSetDefaults,
   strategy: withStatus({

@@ -18,12 +18,11 @@ const annotation = {
   conditions: `${prefix}conditions`,
   behavior: `${prefix}behavior`,
 } as const;
-const travelling: ReadonlySet<string> = new Set([
-  ...Object.values(annotation),
-  `${prefix}scale-down-tolerance`,
-  `${prefix}scale-up-tolerance`,
-]);
+export const travelling: readonly string[] = [...Object.values(annotation), `${prefix}scale-down-tolerance`, `${prefix}scale-up-tolerance`];
 const defaultUtilization = 80;
+/** The annotation shows an absent raw value as "0". Only a client that writes the annotation back stores that, so a status carries its origin. */
+const origin: unique symbol = Symbol("current metrics in v2");
+type V1Status = autoscalingv1.HorizontalPodAutoscalerStatus & { [origin]?: autoscalingv2.MetricStatus[] };
 
 export const autoscalerConversion: StorageConversion = {
   fromStorage: (object) => toV1(object as V2) as KubernetesObject,
@@ -54,15 +53,18 @@ function toV1({ metadata, spec, status }: V2): V1 {
         maxReplicas: spec.maxReplicas,
         targetCPUUtilizationPercentage: metrics.find(isCPUTarget)?.resource?.target.averageUtilization,
       }),
-    status: given<autoscalingv1.HorizontalPodAutoscalerStatus>({
-      observedGeneration: status?.observedGeneration,
-      lastScaleTime: status?.lastScaleTime,
-      currentReplicas: status?.currentReplicas ?? 0,
-      desiredReplicas: status?.desiredReplicas ?? 0,
-      currentCPUUtilizationPercentage: currentMetrics.findLast(
-        ({ type, resource }) => type === "Resource" && resource?.name === "cpu" && resource.current.averageUtilization !== undefined,
-      )?.resource?.current.averageUtilization,
-    }),
+    status: Object.assign(
+      given<autoscalingv1.HorizontalPodAutoscalerStatus>({
+        observedGeneration: status?.observedGeneration,
+        lastScaleTime: status?.lastScaleTime,
+        currentReplicas: status?.currentReplicas ?? 0,
+        desiredReplicas: status?.desiredReplicas ?? 0,
+        currentCPUUtilizationPercentage: currentMetrics.findLast(
+          ({ type, resource }) => type === "Resource" && resource?.name === "cpu" && resource.current.averageUtilization !== undefined,
+        )?.resource?.current.averageUtilization,
+      }),
+      currentMetrics.some(({ resource }) => resource && resource.current.averageValue === undefined) && { [origin]: currentMetrics },
+    ),
   });
 }
 
@@ -71,6 +73,7 @@ function toV2({ metadata, spec, status }: V1): V2 {
   const ownMetrics = spec?.targetCPUUtilizationPercentage === undefined ? [] : [cpuTarget(spec.targetCPUUtilizationPercentage)];
   const metrics = [...(listIn<autoscalingv1.MetricSpec>(texts[annotation.metrics]) ?? []).map(metricToV2), ...ownMetrics];
   const currentMetrics =
+    (status as V1Status | undefined)?.[origin] ??
     listIn<autoscalingv1.MetricStatus>(texts[annotation.currentMetrics])?.map(metricStatusToV2) ??
     (status?.currentCPUUtilizationPercentage === undefined ? [] : [currentCPU(status.currentCPUUtilizationPercentage)]);
   const conditions = listIn<autoscalingv2.HorizontalPodAutoscalerCondition>(texts[annotation.conditions]);
@@ -117,7 +120,7 @@ function currentCPU(averageUtilization: number): autoscalingv2.MetricStatus {
 /** The metadata with these of the annotations that carry fields, and no others of them. */
 function withAnnotations(metadata: V1["metadata"], texts: Readonly<Record<string, string>>): V1["metadata"] {
   const { annotations = {}, ...rest } = metadata ?? {};
-  const own = Object.entries(annotations).filter(([name]) => !travelling.has(name));
+  const own = Object.entries(annotations).filter(([name]) => !travelling.includes(name));
   const all = { ...Object.fromEntries(own), ...texts };
   return Object.keys(all).length === 0 ? rest : { ...rest, annotations: all };
 }

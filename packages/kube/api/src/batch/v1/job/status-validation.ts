@@ -1,6 +1,7 @@
 // What a Job's controller may write, the built-in one or another that `managedBy` names. Source: kubernetes pkg/apis/batch/validation.
 import { duplicate, type FieldError, FieldPath, immutableMessage, invalid, required, validateNonNegative } from "@lenj/apimachinery";
 import type { batchv1 } from "@lenj/proto/k8s";
+import { hasFeature } from "../../../features.js";
 import { checkEach } from "../../../validation/checks.js";
 import { countIndexes } from "./policy-validation.js";
 
@@ -16,11 +17,15 @@ const has = ({ conditions }: Status, wanted: string, state = "True"): boolean =>
 export function validateJobStatus({ spec = { template: {} }, status = {} }: batchv1.Job, { status: old = {} }: batchv1.Job): FieldError[] {
   const [isComplete, isFailed] = [has(status, "Complete"), has(status, "Failed")];
   const isEmptyAndSuspended = spec.suspend === true && spec.completions === 0;
-  return [
+  const counts = [
     ...(["active", "succeeded", "failed", "ready", "terminating"] as const).flatMap((field) =>
       validateNonNegative(status[field], path.child(field)),
     ),
     ...validateUncounted(status.uncountedTerminatedPods),
+  ];
+  if (!hasFeature("JobManagedBy")) return counts;
+  return [
+    ...counts,
     ...(isComplete && !status.completionTime
       ? [required(path.child("completionTime"), "completionTime is required for Complete jobs")]
       : []),

@@ -2,6 +2,7 @@
 
 import { type FieldError, FieldPath, forbidden, invalid, semanticEqual } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
+import { hasFeature } from "../../../features.js";
 import { checkLocalDescendingPath } from "../../../validation/checks.js";
 import { checkListAnnotation } from "../../../validation/json-annotation.js";
 import { appArmorPrefix, parseProfile, validateAppArmorAnnotations } from "./apparmor-annotations.js";
@@ -17,7 +18,8 @@ export function validatePodAnnotations(pod: corev1.PodTemplateSpec, path: FieldP
   const errors = Object.entries(pod.metadata?.annotations ?? {}).flatMap(([key, value]) => {
     if (key === mirrorAnnotation && !pod.spec?.nodeName)
       return [invalid(path.key(key), value, "must set spec.nodeName if mirror pod annotation is set")];
-    if (key === deletionCost && !isInt32(value)) return [invalid(path.key(key), value, "must be a 32bit integer")];
+    if (key === deletionCost && hasFeature("PodDeletionCost") && !isInt32(value))
+      return [invalid(path.key(key), value, "must be a 32bit integer")];
     return key === podSeccompAnnotation || key.startsWith(containerSeccompPrefix) ? validateSeccompAnnotation(value, path.child(key)) : [];
   });
   return [

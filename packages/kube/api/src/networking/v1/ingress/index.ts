@@ -23,11 +23,7 @@ export const ingress = defineResource<networkingv1.Ingress>({
     [column("Hosts"), formatHosts],
     [
       column("Address"),
-      ({ status }) =>
-        (status?.loadBalancer?.ingress ?? [])
-          .map((point) => point.ip || point.hostname || "")
-          .sort()
-          .join(","),
+      ({ status }) => [...new Set(status?.loadBalancer?.ingress?.flatMap((point) => point.ip || point.hostname || []))].sort().join(","),
     ],
     [column("Ports"), ({ spec }) => ((spec?.tls ?? []).length > 0 ? "80, 443" : "80")],
     age,
@@ -35,9 +31,10 @@ export const ingress = defineResource<networkingv1.Ingress>({
 });
 
 function formatHosts({ spec }: networkingv1.Ingress): string {
-  const hosts = (spec?.rules ?? []).map((rule) => rule.host || "*");
-  if (hosts.length === 0) return "*";
-  return hosts.length > 3 ? `${hosts.slice(0, 3).join(",")} + ${hosts.length - 3} more...` : hosts.join(",");
+  const rules = spec?.rules ?? [];
+  const shown = rules.filter(({ host }) => host).slice(0, 3);
+  const more = shown.length === 3 && shown[2] !== rules.at(-1) ? ` + ${rules.length - 3} more...` : "";
+  return shown.map(({ host }) => host).join(",") + more || "*";
 }
 
 function classWarnings({ metadata, spec }: networkingv1.Ingress): string[] {

@@ -6,6 +6,7 @@ import {
   isDNS1123Label,
   type RequestContext,
   statusSubresource,
+  tooMany,
   withStatus,
 } from "@lenj/apimachinery";
 import type { resourcev1 } from "@lenj/proto/k8s";
@@ -14,6 +15,8 @@ import { checkConditions } from "../../../validation/conditions.js";
 import { validatePoolName, validateTaint } from "../resource-slice/device-validation.js";
 
 const gvk = { group: "resource.k8s.io", version: "v1", kind: "DeviceTaintRule" } as const;
+const conditionsMax = 8;
+
 type Rule = resourcev1.DeviceTaintRule;
 
 export const deviceTaintRule = defineResource<Rule>({
@@ -32,7 +35,7 @@ export const deviceTaintRule = defineResource<Rule>({
   subresources: [
     statusSubresource<Rule>(gvk, {
       keepMetadata: "all",
-      validateUpdate: ({ status }) => checkConditions(status?.conditions, FieldPath.of("status").child("conditions")),
+      validateUpdate: validateStatus,
     }),
   ],
 });
@@ -40,6 +43,14 @@ export const deviceTaintRule = defineResource<Rule>({
 function dateTaint({ spec }: Rule, old: Rule | undefined, { clock }: RequestContext): void {
   const before = old?.spec.taint.effect === spec.taint.effect ? old.spec.taint.timeAdded : undefined;
   spec.taint.timeAdded ??= before ?? formatTime(clock.wallMs());
+}
+
+function validateStatus({ status: { conditions = [] } = {} }: Rule): FieldError[] {
+  const path = FieldPath.of("status", "conditions");
+  return [
+    ...checkConditions(conditions, path),
+    ...(conditions.length > conditionsMax ? [tooMany(path, conditions.length, conditionsMax)] : []),
+  ];
 }
 
 function validateRule({ spec }: Rule): FieldError[] {

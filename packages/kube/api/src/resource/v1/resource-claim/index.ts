@@ -40,7 +40,7 @@ export const resourceClaim = defineResource<resourcev1.ResourceClaim>({
       ({ metadata, status }) =>
         [
           metadata?.deletionTimestamp && "deleted",
-          status?.allocation === undefined ? "pending" : "allocated",
+          status?.allocation === undefined ? !metadata?.deletionTimestamp && "pending" : "allocated",
           (status?.reservedFor ?? []).length > 0 && "reserved",
         ]
           .filter(Boolean)

@@ -1,5 +1,15 @@
 // What the scheduler and drivers may write into a claim's status. Source: pkg/apis/resource/validation.
-import { type FieldError, FieldPath, forbidden, invalid, isDNS1123Label, tooLong, tooMany, validateImmutable } from "@lenj/apimachinery";
+import {
+  type FieldError,
+  FieldPath,
+  forbidden,
+  invalid,
+  isDNS1123Label,
+  semanticEqual,
+  tooLong,
+  tooMany,
+  validateImmutable,
+} from "@lenj/apimachinery";
 import type { resourcev1 } from "@lenj/proto/k8s";
 import { validateNodeSelector } from "../../../core/v1/pod-spec/scheduling-validation.js";
 import { checkInterfaceAddress } from "../../../validation/addresses.js";
@@ -49,9 +59,9 @@ function validateReservations({ metadata, status }: resourcev1.ResourceClaim, ol
     ),
     ...checkUnique(uids, place),
   ];
-  const before = new Set((old.status?.reservedFor ?? []).map(({ uid }) => uid));
+  const isNew = (consumer: unknown): boolean => !old.status?.reservedFor?.some((known) => semanticEqual(known, consumer));
   if (reservedFor.length > 0 && allocation === undefined) errors.push(forbidden(place, "may not be specified when `allocated` is not set"));
-  else if (metadata?.deletionTimestamp !== undefined && uids.some((uid) => !before.has(uid)))
+  else if (metadata?.deletionTimestamp !== undefined && reservedFor.some(isNew))
     errors.push(forbidden(place, "new entries may not be added while `deallocationRequested` or `deletionTimestamp` are set"));
   return errors;
 }

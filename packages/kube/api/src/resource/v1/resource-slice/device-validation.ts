@@ -2,12 +2,12 @@
 import {
   type FieldError,
   type FieldPath,
-  forbidden,
   invalid,
   isCIdentifier,
   isDNS1123Label,
   isDNS1123Subdomain,
   isLabelValue,
+  notFound,
   Quantity,
   required,
   tooLong,
@@ -198,7 +198,11 @@ function validateMappings({ nodeAllocatableResourceMappings = {}, capacity = {} 
     if (allocationMultiplier !== undefined && Quantity.parse(allocationMultiplier).sign() <= 0)
       errors.push(invalid(at.child("allocationMultiplier"), allocationMultiplier, "must be positive"));
     if (capacityKey !== undefined && !Object.hasOwn(capacity, capacityKey))
-      errors.push(forbidden(at.child("capacityKey"), "must be the name of one of the device's capacities"));
+      errors.push(
+        capacityKey === ""
+          ? invalid(at.child("capacityKey"), "", "capacityKey must not be an empty string")
+          : notFound(at.child("capacityKey"), capacityKey),
+      );
     return errors;
   });
 }

@@ -26,7 +26,7 @@ export const storageClass = defineResource<storagev1.StorageClass>({
     [
       nameColumn,
       ({ metadata }) =>
-        `${metadata?.name ?? ""}${metadata?.annotations?.["storageclass.kubernetes.io/is-default-class"] === "true" ? " (default)" : ""}`,
+        `${metadata?.name ?? ""}${["", "beta."].some((stage) => metadata?.annotations?.[`storageclass.${stage}kubernetes.io/is-default-class`] === "true") ? " (default)" : ""}`,
     ],
     [column("Provisioner"), ({ provisioner }) => provisioner ?? ""],
     [column("ReclaimPolicy"), ({ reclaimPolicy }) => reclaimPolicy ?? ""],

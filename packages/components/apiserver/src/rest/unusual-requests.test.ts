@@ -1,0 +1,70 @@
+// Rare requests, with the responses of kube-apiserver 1.36.
+import { RecordedServer } from "../testing/recorded-admission.js";
+
+const core = "/api/v1/namespaces/default";
+const apps = "/apis/apps/v1/namespaces/default";
+const metadata = { name: "a" };
+const labels = { app: "a" };
+const workload = {
+  metadata,
+  spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: { containers: [{ name: "c", image: "i" }] } } },
+};
+
+let server: RecordedServer;
+beforeEach(async () => {
+  server = await RecordedServer.start();
+});
+afterEach(() => server[Symbol.asyncDispose]());
+
+const send: RecordedServer["send"] = (...request) => server.send(...request);
+
+it("responds with an empty object to the dry run of a deletion that drops the last finalizer", async () => {
+  await send("POST", `${apps}/deployments`, workload);
+  await send("DELETE", `${apps}/deployments/a?propagationPolicy=Foreground`);
+  const { document } = await send("DELETE", `${apps}/deployments/a?propagationPolicy=Background&dryRun=All`);
+  expect(document).toMatchObject({ kind: "Deployment", spec: { replicas: 0 } });
+  expect(document).not.toHaveProperty("metadata.name");
+});
+
+it("looks for the object before it parses a patch", async () => {
+  expect((await send("merge", `${core}/configmaps/a`, "{")).code).toBe(404);
+  await send("POST", `${core}/configmaps`, { metadata });
+  expect((await send("merge", `${core}/configmaps/a`, "{")).code).toBe(400);
+});
+
+it("leaves the generation of a DaemonSet's template out of its metadata alone", async () => {
+  expect((await send("POST", `${apps}/daemonsets`, workload)).document).toHaveProperty("metadata.annotations");
+  const headers = { accept: "application/json;as=PartialObjectMetadata;g=meta.k8s.io;v=v1" };
+  const { document } = await server.front.request("GET", `${apps}/daemonsets/a`, { headers });
+  expect(document).toMatchObject({ metadata });
+  expect(document).not.toHaveProperty("metadata.annotations");
+});
+
+it("gives a Service that was created through its status no cluster IP in an update", async () => {
+  const service = { apiVersion: "v1", kind: "Service", metadata, spec: { ports: [{ port: 80 }] } };
+  await send("apply", `${core}/services/a/status?fieldManager=m`, service);
+  const { code, document } = await send("PUT", `${core}/services/a`, service);
+  expect([code, (document["spec"] as { clusterIP?: string }).clusterIP]).toEqual([200, undefined]);
+});
+
+it("stores a raw value for an autoscaler's CPU only when a client of v1 writes it back", async () => {
+  const url = (version: string): string => `/apis/autoscaling/${version}/namespaces/default/horizontalpodautoscalers`;
+  const current = async (): Promise<unknown> =>
+    (await send("GET", `${url("v2")}/a`)).document["status"]["currentMetrics"][0]["resource"]["current"];
+  await send("POST", url("v1"), {
+    metadata,
+    spec: { scaleTargetRef: { apiVersion: "apps/v1", kind: "Deployment", name: "a" }, maxReplicas: 3 },
+  });
+  await send("merge", `${url("v1")}/a/status`, { status: { currentCPUUtilizationPercentage: 5 } });
+  await send("merge", `${url("v1")}/a`, { spec: { maxReplicas: 4 } });
+  expect(await current()).toEqual({ averageUtilization: 5 });
+  await send("merge", `${url("v1")}/a/status`, {});
+  expect(await current()).toEqual({ averageUtilization: 5, averageValue: "0" });
+});
+
+it("limits the metadata of an attachment", async () => {
+  const url = "/apis/storage.k8s.io/v1/volumeattachments";
+  await send("POST", url, { metadata, spec: { attacher: "a.example.com", nodeName: "n", source: { persistentVolumeName: "v" } } });
+  const { document } = await send("merge", `${url}/a/status`, { status: { attachmentMetadata: { a: "x".repeat(256 * 1_024) } } });
+  expect(document).toMatchObject({ details: { causes: [{ field: "status.attachmentMetadata", reason: "FieldValueTooLong" }] } });
+});
