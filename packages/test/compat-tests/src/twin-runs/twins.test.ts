@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { accepted } from "./accepted.js";
+import { accepted, masked } from "./accepted.js";
 import { compare } from "./compare.js";
 import { Normalizer } from "./normalize.js";
 import type { Observation } from "./observe.js";
@@ -24,7 +24,8 @@ it("has one row in the table of differences for each accepted difference", () =>
     .split("\n")
     .filter((line) => line.startsWith("|"));
   expect(rows.length).toBeGreaterThan(2);
-  expect(accepted.filter(({ row }) => rows.filter((line) => line.includes(row)).length !== 1)).toEqual([]);
+  const named = [...accepted.map(({ row }) => row), ...Object.values(masked)];
+  expect(named.filter((row) => rows.filter((line) => line.includes(row)).length !== 1)).toEqual([]);
 });
 
 it("generates the same plain data from a seed, and from a scenario's name", () => {
