@@ -42,6 +42,7 @@ import { createProxies } from "./proxy/subresource-proxies.js";
 import { reportDangling } from "./request/fairness/dangling.js";
 import { fairFlowControl } from "./request/fairness/fair-flow-control.js";
 import { type FlowControl, maxInFlight } from "./request/flow-control.js";
+import { Impersonator } from "./request/impersonation.js";
 import { Interceptors } from "./request/interception.js";
 import { Pipeline } from "./request/pipeline.js";
 import { createRequestMetrics } from "./request/request-metrics.js";
@@ -144,6 +145,8 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     storage,
     interceptors: new Interceptors(),
     slicer,
+    minRequestTimeoutMs: settings.minRequestTimeoutMs,
+    hasWatchCache: settings.hasWatchCache,
     parseLargeYAML: settings.parseLargeYAML,
     journal: new WriteJournal(clock),
     admission: new AdmissionChain(settings.admission.plugins ?? admission.plugins),
@@ -182,6 +185,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     interceptors: handlerContext.interceptors,
     authenticator: auth.authenticator,
     authorizer: startup,
+    impersonator: new Impersonator(handlerContext.isGateOn("ConstrainedImpersonation")),
     flowControl: createFlowControl(settings, { reader, clock, metrics }),
     requestTimeoutMs: settings.requestTimeoutMs,
     allowAnonymous: auth.anonymous?.enabled ?? settings.allowAnonymous,

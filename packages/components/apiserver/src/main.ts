@@ -105,6 +105,8 @@ async function start(options: APIServerOptions, context: ComponentContext): Prom
       maxMutatingRequestsInFlight: options.maxMutatingRequestsInflight,
       isFair: options.enablePriorityAndFairness,
       requestTimeoutMs: options.requestTimeout,
+      ...(options.minRequestTimeout > 0 && { minRequestTimeoutMs: options.minRequestTimeout * 1_000 }),
+      hasWatchCache: options.watchCache,
       advertiseAddress: advertiseAddress(options),
       grpcPort: options.grpcPort === 0 ? undefined : options.grpcPort,
       kubelets: kubeletAccess(options, certificates),

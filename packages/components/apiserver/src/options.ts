@@ -114,6 +114,7 @@ export const apiserverFlags = {
   "kubernetes-service-node-port": intFlag("If not 0, the kubernetes service is of type NodePort with this port", 0),
   "max-mutating-requests-inflight": intFlag("Maximum number of concurrent mutating requests; 0 means no limit", 200),
   "max-requests-inflight": intFlag("Maximum number of concurrent non-mutating requests; 0 means no limit", 400),
+  "min-request-timeout": intFlag("Seconds after which a watch without a timeout may end; it ends before twice that time", 1_800),
   "oidc-ca-file": stringFlag("CA bundle that verifies the OIDC issuer; default: the host's CAs"),
   "oidc-client-id": stringFlag("Client to which tokens of --oidc-issuer-url must be issued"),
   "oidc-groups-claim": stringFlag("Claim with the user's groups"),
@@ -163,7 +164,7 @@ export const apiserverFlags = {
   "tls-private-key-file": stringFlag("Key of --tls-cert-file"),
   "tls-sni-cert-key": sniFlag,
   "token-auth-file": stringFlag("CSV of token, user, uid and groups"),
-  "watch-cache": boolFlag("Accepted and ignored: reads are always served through the watch cache", true),
+  "watch-cache": boolFlag("With false, a list from resourceVersion 0 honours its limit; watches are always served from the cache", true),
 } as const satisfies FlagSpecs;
 
 export type APIServerOptions = FlagValues<typeof apiserverFlags>;
@@ -233,6 +234,7 @@ export function validateOptions(options: APIServerOptions): string[] {
   if (!/^VersionTLS1[23]$/.test(options.tlsMinVersion)) problems.push("--tls-min-version must be VersionTLS12 or VersionTLS13");
   if (!options.strictTransportSecurityDirectives.every((directive) => /^(max-age=[^=]*|includeSubDomains|preload)$/.test(directive)))
     problems.push("--strict-transport-security-directives invalid, allowed values: max-age=expireTime, includeSubDomains, preload");
+  if (options.minRequestTimeout < 0) problems.push("--min-request-timeout can not be negative value");
   if (!options.etcdPrefix.startsWith("/")) problems.push("--etcd-prefix must start with a slash");
   return problems;
 }

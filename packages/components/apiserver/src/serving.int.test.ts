@@ -31,6 +31,7 @@ beforeAll(async () => {
       ...[`--tls-sni-cert-key=${folder}/wild.crt,${folder}/wild.key`, `--tls-sni-cert-key=${folder}/named.crt,${folder}/named.key:a.test`],
       ...[`--requestheader-client-ca-file=${folder}/front.crt`, "--requestheader-username-headers=X-Remote-User"],
       ...[`--kubelet-certificate-authority=${folder}/front.crt`, `--authentication-config=${folder}/authentication.yaml`],
+      "--min-request-timeout=1",
       "--strict-transport-security-directives=max-age=60,preload",
     ];
   });
@@ -121,6 +122,10 @@ it("verifies a kubelet for its logs, unless the client says not to", async () =>
 it("sends the HSTS header, with a refusal too", async () => {
   const { code, headers } = await cluster.fetch("/api", { anonymous: true });
   expect([code, headers["strict-transport-security"]]).toEqual([403, "max-age=60; preload"]);
+});
+
+it("ends a watch after --min-request-timeout", async () => {
+  expect((await cluster.fetch("/api/v1/secrets?watch=true")).code).toBe(200);
 });
 
 it("shows its flags and its status", async () => {

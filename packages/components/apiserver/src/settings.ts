@@ -63,6 +63,10 @@ export interface APIServerSettings {
   /** Shares both limits among flows of requests, instead of refusing whoever comes late. */
   readonly isFair?: boolean;
   readonly requestTimeoutMs: number;
+  /** A watch without a timeout ends after this and up to twice this. Default: half an hour. */
+  readonly minRequestTimeoutMs?: number;
+  /** False: lists behave as upstream's do without its watch cache. */
+  readonly hasWatchCache?: boolean;
   readonly advertiseAddress: string;
   readonly build: BuildFacts;
   readonly kubelets: KubeletAccess;

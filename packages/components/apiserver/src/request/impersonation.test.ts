@@ -1,6 +1,6 @@
 import type { AuthorizerAttributes, UserInfo } from "../auth/ports.js";
 import { forbidden } from "./forbidden.js";
-import { type Impersonation, impersonate } from "./impersonation.js";
+import { type Impersonation, Impersonator } from "./impersonation.js";
 
 const listPods = (user: UserInfo): AuthorizerAttributes => ({
   user,
@@ -23,15 +23,20 @@ const agent: UserInfo = {
 const dev: UserInfo = { username: "dev", groups: [] };
 
 /** `rights` are lines of verb, resource and name. */
-async function attempt(requestor: UserInfo, wanted: UserInfo, rights: readonly string[]): Promise<Impersonation | string> {
+async function attempt(
+  requestor: UserInfo,
+  wanted: UserInfo,
+  rights: readonly string[],
+  by = new Impersonator(true),
+): Promise<Impersonation | string> {
   const demand = async (attributes: AuthorizerAttributes): Promise<void> => {
     const { verb, resource, name } = attributes;
     if (!rights.includes(`${verb} ${resource} ${name}`.trimEnd())) throw forbidden(attributes, "");
   };
-  return impersonate(wanted, listPods(requestor), demand).catch((error: Error) => error.message);
+  return by.impersonate(wanted, listPods(requestor), demand).catch((error: Error) => error.message);
 }
 
-describe("impersonate()", () => {
+describe("Impersonator", () => {
   it("takes the right to impersonate at all, as it always was", async () => {
     expect(await attempt(dev, named("bob"), ["impersonate users bob"])).toEqual({
       user: { username: "bob", uid: "", groups: ["system:authenticated"], extra: {} },
@@ -45,6 +50,17 @@ describe("impersonate()", () => {
     expect(await attempt(dev, named("bob"), rights.slice(1))).toBe(
       'pods is forbidden: User "dev" cannot impersonate-on:user-info:list resource "pods" in API group "" at the cluster scope',
     );
+  });
+
+  it("refuses in the words of the way that last allowed the user", async () => {
+    const by = new Impersonator(true);
+    await attempt(dev, named("bob"), ["impersonate users bob"], by);
+    expect(await attempt(dev, named("eve"), [], by)).toContain('cannot impersonate resource "users"');
+  });
+
+  it("knows only the wide right without its gate", async () => {
+    const rights = ["impersonate-on:user-info:list pods", "impersonate:user-info users bob"];
+    expect(await attempt(dev, named("bob"), rights, new Impersonator(false))).toContain('cannot impersonate resource "users"');
   });
 
   it("lets an agent speak for its own node, and for no other", async () => {

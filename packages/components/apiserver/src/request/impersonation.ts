@@ -1,7 +1,7 @@
 // Acting as someone else, where the client is allowed to.
 //
 // There are several ways to be allowed, each with rights of its own; the narrow ones are tried first, the right to impersonate at all last.
-// I1. The refusal that the client gets to see is that of the first way that applies.
+// I1. The way that last allowed a user is tried before all others. The client gets the refusal of the first way that was tried.
 // Source: k8s.io/apiserver pkg/endpoints/filters/impersonation; KEP-5284.
 import { isDNS1123Subdomain, isStatusError, newBadRequest } from "@lenj/apimachinery";
 import type { AuthorizerAttributes, RequestHeaders, UserInfo } from "../auth/ports.js";
@@ -35,20 +35,36 @@ export function wantedUserOf(headers: RequestHeaders): UserInfo | undefined {
   throw newBadRequest(`requested ${describe({ username, uid, groups, extra })} without impersonating a user name`);
 }
 
-/** `attributes` are of the request that is to be made in the other's name. Throws StatusError Forbidden. */
-export async function impersonate(wanted: UserInfo, attributes: AuthorizerAttributes, demand: Demand): Promise<Impersonation> {
-  let refusal: unknown;
-  for (const way of ways) {
-    if (!way.applies(wanted, attributes.user)) continue;
-    try {
-      if (way.name !== "") await demand(seenBy(way, { ...attributes, verb: `impersonate-on:${way.name}:${attributes.verb}` }));
-      return { user: await assume(way, wanted, attributes.user, demand), constraint: way.name === "" ? "" : `impersonate:${way.name}` };
-    } catch (error) {
-      if (!isStatusError(error, "Forbidden")) throw error;
-      refusal ??= error;
-    }
+const rememberedUsersMax = 10_000;
+
+export class Impersonator {
+  readonly #ways: readonly Way[];
+  readonly #lastWays = new Map<string, Way>();
+
+  /** `isConstrained`: the gate ConstrainedImpersonation. Without it, only the wide right counts. */
+  constructor(isConstrained: boolean) {
+    this.#ways = ways.filter(({ name }) => isConstrained || name === "");
   }
-  throw refusal;
+
+  /** `attributes` are of the request that is to be made in the other's name. Throws StatusError Forbidden. */
+  async impersonate(wanted: UserInfo, attributes: AuthorizerAttributes, demand: Demand): Promise<Impersonation> {
+    const { username } = attributes.user;
+    let refusal: unknown;
+    for (const way of new Set([this.#lastWays.get(username), ...this.#ways])) {
+      if (!way?.applies(wanted, attributes.user)) continue;
+      try {
+        if (way.name !== "") await demand(seenBy(way, { ...attributes, verb: `impersonate-on:${way.name}:${attributes.verb}` }));
+        const user = await assume(way, wanted, attributes.user, demand);
+        if (this.#lastWays.size >= rememberedUsersMax) this.#lastWays.clear();
+        this.#lastWays.set(username, way);
+        return { user, constraint: way.name === "" ? "" : `impersonate:${way.name}` };
+      } catch (error) {
+        if (!isStatusError(error, "Forbidden")) throw error;
+        refusal ??= error;
+      }
+    }
+    throw refusal;
+  }
 }
 
 interface Way {

@@ -13,7 +13,7 @@ import type { Auditor, AuditTrail } from "../audit/auditor.js";
 import type { AuthenticationResult, Authenticator, Authorizer, AuthorizerAttributes, UserInfo } from "../auth/ports.js";
 import { type FlowControl, Overloaded } from "./flow-control.js";
 import { forbidden } from "./forbidden.js";
-import { impersonate, wantedUserOf } from "./impersonation.js";
+import { type Impersonator, wantedUserOf } from "./impersonation.js";
 import type { Interceptors } from "./interception.js";
 import { type Arrival, RequestRecord } from "./record.js";
 import type { RequestMetrics } from "./request-metrics.js";
@@ -22,6 +22,7 @@ import { setDeadline, webhookMsOf } from "./webhook-time.js";
 export interface PipelineOptions {
   readonly authenticator: Authenticator;
   readonly authorizer: Authorizer;
+  readonly impersonator: Impersonator;
   readonly flowControl: FlowControl;
   readonly interceptors?: Interceptors;
   readonly allowAnonymous: boolean;
@@ -150,7 +151,7 @@ export class Pipeline {
       const { decision, reason } = await this.options.authorizer.authorize(attributes, signal);
       if (decision !== "allow") throw forbidden(attributes, reason);
     };
-    record.impersonation = await impersonate(wanted, record.attributesFor(user), demand);
+    record.impersonation = await this.options.impersonator.impersonate(wanted, record.attributesFor(user), demand);
     record.actor = record.impersonation.user;
   }
 

@@ -19,6 +19,12 @@ function webhook(
 }
 
 describe("tokenWebhook()", () => {
+  it("takes no token that is for other audiences", async () => {
+    const remote = webhook(() => ({ authenticated: true, user: { username: "ann" }, audiences: ["vault"] }));
+    const { authenticate } = tokenWebhook(remote, { ttlMs: 0, audiences: ["api"] });
+    expect(await authenticate({ bearerToken: "t", headers: new Map() }, signal)).toEqual({ outcome: "none" });
+  });
+
   it("believes the webhook for a while", async () => {
     const remote = webhook(({ token }: { token: string }) =>
       token === "good"

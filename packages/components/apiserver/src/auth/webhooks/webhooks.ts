@@ -45,14 +45,18 @@ export function tokenWebhook(
         signal,
       );
       if ("problem" in answer) return { outcome: "none" };
-      const result = resultOf(answer.status);
+      const result = resultOf(answer.status, options.audiences);
       known.set(bearerToken, result, options.ttlMs);
       return result;
     },
   };
 }
 
-function resultOf({ authenticated, user, audiences, error }: authenticationv1.TokenReviewStatus): AuthenticationResult {
+function resultOf(
+  { authenticated, user, audiences, error }: authenticationv1.TokenReviewStatus,
+  wanted: readonly string[],
+): AuthenticationResult {
+  if (audiences?.length && !audiences.some((audience) => wanted.includes(audience))) return { outcome: "none" };
   if (authenticated !== true) return error ? { outcome: "invalid", message: error } : { outcome: "none" };
   const { username = "", uid, groups = [], extra } = user ?? {};
   return {
