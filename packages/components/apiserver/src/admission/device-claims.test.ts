@@ -1,3 +1,4 @@
+import { newInvalid } from "@lenj/apimachinery";
 import { testWrite, type WriteFacts } from "../testing/admission-write.js";
 import { MemoryReader } from "../testing/memory-reader.js";
 import { deviceClaims } from "./device-claims.js";
@@ -17,7 +18,9 @@ async function write(facts: WriteFacts, ...rights: string[]): Promise<void> {
   };
   const tolerationSeconds = { notReady: 300, unreachable: 300 };
   const plugin = deviceClaims({ reader, authorizer, enabled: [], disabled: [], tolerationSeconds });
-  await plugin.validate?.({ ...testWrite({ namespace: "plain", ...facts }), verbOfRequest: "patch" });
+  const attributes = { ...testWrite({ namespace: "plain", ...facts }), verbOfRequest: "patch" };
+  const errors = await plugin.check?.(attributes);
+  if (errors?.length) throw newInvalid(attributes.kind, attributes.name, errors);
 }
 
 const claims = "resource.k8s.io/resourceclaims";

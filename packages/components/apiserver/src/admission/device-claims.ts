@@ -3,7 +3,7 @@
 // D1. Access to devices that others use is asked for and given in namespaces alone that an administrator has marked for it.
 // D2. The right to write a claim's status is not enough: allocation and reservation are the scheduler's, each device's status its driver's.
 // Source: pkg/registry/resource/utils.go; upstream checks in the storage of claims and templates.
-import { type FieldError, FieldPath, forbidden, internal, newInvalid, semanticEqual } from "@lenj/apimachinery";
+import { type FieldError, FieldPath, forbidden, internal, semanticEqual } from "@lenj/apimachinery";
 import type { resourcev1 } from "@lenj/proto/k8s";
 import type { AuthorizerAttributes, KubeObject } from "../auth/ports.js";
 import { forbidden as refusal } from "../request/forbidden.js";
@@ -84,22 +84,20 @@ export function deviceClaims({ reader, authorizer }: AdmissionDependencies): Adm
     return errors;
   };
 
+  const check = async (write: AdmissionAttributes, object: KubeObject): Promise<FieldError[]> => {
+    const { resource } = write.resource;
+    if (write.subresource !== "") return resource === "resourceclaims" && write.subresource === "status" ? checkStatus(write) : []; // D2
+    const asked =
+      write.operation === "CREATE" ? requestsOf(resource, object).findIndex(({ exactly }) => exactly?.adminAccess === true) : -1;
+    const path = FieldPath.of("spec", "devices", "requests");
+    const errors = asked < 0 ? [] : await checkNamespace(write, path.index(asked).child("adminAccess")); // D1
+    return [...errors, ...mistakesOfSelectors(resource, object, write.oldObject)];
+  };
+
   return {
     name: "DeviceClaims",
     handles: (operation) => operation === "CREATE" || operation === "UPDATE",
-    async validate(write) {
-      const { resource, subresource, operation, object, oldObject, kind } = write;
-      if (resource.group !== group || object === undefined) return;
-      let errors: FieldError[] = [];
-      if (operation === "CREATE") {
-        const asked = requestsOf(resource.resource, object).findIndex(({ exactly }) => exactly?.adminAccess === true);
-        const path = FieldPath.of("spec", "devices", "requests");
-        if (asked >= 0) errors = await checkNamespace(write, path.index(asked).child("adminAccess")); // D1
-      }
-      if (subresource === "") errors.push(...mistakesOfSelectors(resource.resource, object, oldObject));
-      else if (resource.resource === "resourceclaims" && subresource === "status") errors = await checkStatus(write); // D2
-      if (errors.length > 0) throw newInvalid(kind, write.name, errors);
-    },
+    check: (write) => (write.resource.group === group && write.object !== undefined ? check(write, write.object) : undefined),
   };
 }
 
