@@ -1,5 +1,6 @@
 import { formatFieldError } from "../../field/field-error.js";
 import type { KubernetesObject } from "../../meta/object.js";
+import { compileRuleTree, runRules } from "./cel-rules.js";
 import type { JSONSchemaProps, ValidationRule } from "./props.js";
 import { createCustomResourceRules } from "./resource-rules.js";
 
@@ -83,4 +84,10 @@ describe("x-kubernetes-validations", () => {
     );
     expect(dear[0]).toContain("no further validation rules will be run due to call cost exceeds limit");
   });
+});
+
+it("fails a value under rules that have no type", () => {
+  const items = { type: "object", "x-kubernetes-validations": [{ rule: "true" }] };
+  const root = compileRuleTree({ type: "object", properties: { spec: { type: "object", items } } } as JSONSchemaProps);
+  expect(root && runRules(root, { spec: [{}] }).errors).toMatchObject([{ field: "spec[0]", body: expect.stringContaining("declType") }]);
 });

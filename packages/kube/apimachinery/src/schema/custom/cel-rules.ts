@@ -70,7 +70,8 @@ export function compileRules(props: JSONSchemaProps, type: CelType): CompiledRul
 export interface RuleNode {
   readonly props: JSONSchemaProps;
   readonly type: CelType;
-  readonly rules: readonly CompiledRule[];
+  /** Undefined: there are rules, but the values have no type, such as the `items` of an object. */
+  readonly rules: readonly CompiledRule[] | undefined;
   readonly items: RuleNode | undefined;
   readonly properties: ReadonlyMap<string, RuleNode>;
   readonly additional: RuleNode | undefined;
@@ -94,13 +95,18 @@ export function compileRuleTree(props: JSONSchemaProps, type = celTypeOf(props, 
     const node = declared && compileRuleTree(child, declared);
     return node === undefined ? [] : [[name, node]];
   });
+  const below = (child: JSONSchemaProps, childType: CelType | undefined): RuleNode | undefined => {
+    if (childType !== undefined) return compileRuleTree(child, childType);
+    if (!child["x-kubernetes-validations"]?.length) return undefined;
+    return { props: child, type, rules: undefined, items: undefined, properties: new Map(), additional: undefined };
+  };
   return {
     props,
     type,
     rules: compileRules(props, type),
-    items: items && type.params[0] && compileRuleTree(items, type.params[0]),
+    items: items && below(items, type.params[0]),
     properties: new Map(properties),
-    additional: additional && type.params[1] && compileRuleTree(additional, type.params[1]),
+    additional: additional && below(additional, type.params[1]),
   };
 }
 
@@ -161,10 +167,14 @@ class RuleRun implements RuleFindings {
   }
 
   #check(node: RuleNode, place: Place): boolean {
-    if (node.rules.length === 0) return true;
+    if (node.rules?.length === 0) return true;
     const at = place.path === "" ? noPath : place.path;
     const type = node.props.type ?? "";
     const wrong = (detail: string): void => void this.errors.push(invalid(at, type, detail));
+    if (node.rules === undefined) {
+      wrong("rule compiler initialization error: failed to convert to declType for CEL validation rules");
+      return true;
+    }
     if (this.#budget <= 0) {
       wrong("validation failed due to running out of cost budget, no further validation rules will be run");
       return false;

@@ -14,6 +14,9 @@ export const persistentVolumeClaim = defineResource<corev1.PersistentVolumeClaim
   scope: "Namespaced",
   storageVersionHash: "QWTyNDq0dC4=",
   defaults: setClaimDefaults,
+  // A claim that was stored before dataSourceRef existed.
+  decorate: ({ spec, ...claim }) =>
+    spec?.dataSource && !spec.dataSourceRef ? { ...claim, spec: { ...spec, dataSourceRef: spec.dataSource } } : undefined,
   strategy: withStatus({
     prepareForCreate(object) {
       object.status = {};
