@@ -16,6 +16,8 @@ export interface ServedResource {
   /** Its objects in this version's form; undefined for kinds that are answered and not kept. */
   readonly store: ObjectStore | undefined;
   readonly extension: ResourceExtension | undefined;
+  /** Served, but not yet in discovery and OpenAPI. */
+  readonly isUnlisted?: boolean;
   /** Between the versions of this resource; a promise only where a webhook converts. */
   readonly convert: Convert;
 }
@@ -39,7 +41,7 @@ export class ServedResources {
 
   constructor(all: readonly ServedResource[]) {
     this.all = all;
-    this.groups = groupDeclarations(all.map(({ declaration }) => declaration));
+    this.groups = groupDeclarations(all.flatMap(({ declaration, isUnlisted }) => (isUnlisted ? [] : declaration)));
     this.#byGroup = new Map(this.groups.map((group) => [group.name, group]));
     for (const resource of all) {
       const { gvk, plural } = resource.declaration;
