@@ -182,7 +182,7 @@ it("a slice lists a pod only once its node exists, and keeps its name meanwhile"
     { message: "Error updating Endpoint Slices for Service shop/web: skipping Pod a for Service shop/web: Node n1 Not Found" },
   ]);
   await client.create(resources.nodes, { metadata: { name: "n1" } });
-  await cluster.pass(8_000);
+  await cluster.pass(100);
   expect(slicesOf(cluster)).toMatchObject([{ metadata: { name }, endpoints: [{ addresses: ["10.1.0.1"] }] }]);
   await cluster.close();
 });

@@ -13,8 +13,6 @@ import { processorShares, wantsTopologyHints } from "./topology-hints.js";
 import { TriggerTimes } from "./trigger-times.js";
 
 const BY_SERVICE = "service";
-/** So that two controllers which undo each other's writes do not flood the API server. */
-const SLICE_BATCH_MS = 1_000;
 /** Nodes come and go in numbers. */
 const SHARE_BATCH_MS = 1_000;
 
@@ -27,6 +25,8 @@ export function createEndpointSliceController(context: ControllerContext): Contr
   const triggerTimes = new TriggerTimes();
   /** Services whose endpoints have topology aware hints. */
   const hinted = new Set<string>();
+  /** Services that have a pod whose node is missing. */
+  const lackingNodes = new Set<string>();
   const loop = defineController(context, {
     name: "endpoint_slice",
     component: "endpoint-slice-controller",
@@ -40,8 +40,9 @@ export function createEndpointSliceController(context: ControllerContext): Contr
       watch(services, itself),
       watch(pods),
       // Somebody else's write to one of our slices must be undone.
-      watch(slices, (slice) => (isManaged(slice) ? [serviceNameOf(slice)] : []), { batchMs: SLICE_BATCH_MS }),
-      // As upstream, a node that was missing, or a new zone label, shows only at the Service's next reconcile.
+      watch(slices, (slice) => (isManaged(slice) ? [serviceNameOf(slice)] : [])),
+      // Pods are left out while their node is missing. As upstream, a new zone label shows only at the Service's next reconcile.
+      watch(nodes, () => [...lackingNodes], { predicate: (before) => before === undefined }),
       watch(nodes, () => services.lister.list().filter(wantsTopologyHints).map(objectName), {
         predicate: hasOtherShare,
         batchMs: SHARE_BATCH_MS,
@@ -50,6 +51,7 @@ export function createEndpointSliceController(context: ControllerContext): Contr
     observe: (name) => {
       const object = services.lister.getByKey(name);
       // The garbage collector deletes the slices: the Service owns them.
+      lackingNodes.delete(name);
       if (object === undefined) {
         triggerTimes.forget(name);
         hinted.delete(name);
@@ -73,6 +75,7 @@ export function createEndpointSliceController(context: ControllerContext): Contr
     plan: (observed) => {
       const plan = planSliceWrites(observed);
       hinted[plan.hasHints ? "add" : "delete"](objectName(observed.object));
+      if (plan.problem !== undefined) lackingNodes.add(objectName(observed.object));
       return plan;
     },
     onReconciled: ({ object, pods: selected }, { isSuccess }) => {

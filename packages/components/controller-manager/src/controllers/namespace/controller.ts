@@ -3,7 +3,6 @@
 // N1. Pods go first; everything else only when no pod is left, so that running programs keep what protects them.
 // N2. The finalizer is removed only after every resource was listed and found empty.
 // N3. A resource that cannot be emptied, as when a webhook denies the deletion, is reported in a condition and does not spare the others.
-// N4. Content that goes starts no reconcile. The next attempt comes after half the time that the content is expected to take.
 // No defineController: what is left is known only from the answers to its own deletions, so there is no plan to make before them.
 // Source: pkg/controller/namespace/deletion.
 
@@ -24,8 +23,8 @@ const FINALIZER = "kubernetes";
 const SETTLE_MS = 5_000;
 /** Kinds of a namespace that are deleted at the same time: enough to be quick, few enough to leave the api-server to others. */
 const PARALLEL_DELETES_MAX = 8;
-/** How long finalizers are expected to take. */
-const FINALIZER_SECONDS = 15;
+/** Between attempts while content remains. Each attempt lists every resource. */
+const RECHECK = { baseMs: 1_000, maxMs: 8_000 };
 const BACKOFF = { baseMs: 5, maxMs: 60_000 };
 /** So old a look at what there is was taken after the namespace closed, when nothing new could come into it. */
 const CATALOG_AGE_MAX_MS = 500;
@@ -33,8 +32,6 @@ const CATALOG_AGE_MAX_MS = 500;
 /** The result of emptying one resource. */
 interface Outcome {
   readonly remaining?: Remaining;
-  /** How long what remains is expected to take. */
-  readonly estimateSeconds?: number;
   /** For the condition. */
   readonly failure?: string;
   /** Of a request. */
@@ -44,6 +41,9 @@ interface Outcome {
 export function createNamespaceController(context: ControllerContext): Controller {
   const { client, clock } = context;
   const namespaces = context.informers.informer<corev1.Namespace>(resources.namespaces);
+  const pods = context.informers.informer<corev1.Pod>(resources.pods);
+  /** It has attempts of the namespaces whose grace period is over. */
+  const rechecks = new ExponentialRateLimiter(RECHECK);
   const loop: ReturnType<typeof makeLoop> = makeLoop(context, {
     name: "namespace",
     workers: context.config.concurrentNamespaceSyncs,
@@ -55,6 +55,7 @@ export function createNamespaceController(context: ControllerContext): Controlle
       if (namespaces.lister.getByKey(name)?.metadata?.deletionTimestamp === undefined) return undefined;
       const namespace = await client.get<corev1.Namespace>(resources.namespaces, { name }, call).catch(ignoring(isNotFound));
       if (namespace?.metadata?.deletionTimestamp === undefined || (namespace.spec?.finalizers ?? []).length === 0) return undefined;
+      const recheckMs = rechecks.nextDelayMs(name);
       const ofPods = await empty(resources.pods, namespace, call);
       const catalog = await context.catalog.read({ maxAgeMs: CATALOG_AGE_MAX_MS, signal });
       const others = ofPods.remaining === undefined ? await emptyAll(namespace, catalog.entries.filter(isContent), call) : [];
@@ -64,11 +65,12 @@ export function createNamespaceController(context: ControllerContext): Controlle
       const failures = outcomes.flatMap(({ failure }) => failure ?? []);
       const updated = await writeConditions(namespace, { remaining, failures, stale: catalog.stale }, call);
       for (const { error } of outcomes) if (error !== undefined) throw error;
-      if (catalog.stale.length > 0)
+      if (catalog.stale.length > 0) {
+        // An extension server is often back long before the back-off ends.
+        loop.queue.addAfter(name, recheckMs);
         throw new PlanProblem(`discovery fails for ${catalog.stale.join(", ")}: repair or delete the APIService`);
-      if (failures.length > 0) throw new PlanProblem(failures.join(", "));
-      const estimate = Math.max(...outcomes.map(({ estimateSeconds = 0 }) => estimateSeconds));
-      if (estimate > 0) return { requeueAfterMs: (Math.floor(estimate / 2) + 1) * 1_000, keepsCauses: true };
+      }
+      if (outcomes.some((outcome) => outcome.remaining !== undefined)) return { requeueAfterMs: recheckMs, keepsCauses: true };
       const finalizers = (updated.spec?.finalizers ?? []).filter((finalizer) => finalizer !== FINALIZER);
       await client
         .update(resources.namespaces, { ...updated, spec: { ...updated.spec, finalizers } }, { subresource: "finalize", ...call })
@@ -106,9 +108,8 @@ export function createNamespaceController(context: ControllerContext): Controlle
         finalizers.set(finalizer, (finalizers.get(finalizer) ?? 0) + 1);
       if (items.length === 0) return {};
       const remaining = { resource: `${gvr.resource}.${gvr.group}`, count: items.length, finalizers };
-      const grace = gvr === resources.pods ? longestGraceSeconds(before.items as corev1.Pod[]) : 0;
-      if (grace > 0 && clock.wallMs() < Date.parse(deletionTimestamp) + grace * 1_000) return { remaining, estimateSeconds: grace };
-      if (finalizers.size > 0) return { remaining, estimateSeconds: FINALIZER_SECONDS };
+      const graceMs = gvr === resources.pods ? longestGraceMs(items as corev1.Pod[]) : 0;
+      if (finalizers.size > 0 || clock.wallMs() < Date.parse(deletionTimestamp) + graceMs) return { remaining };
       const where = `${namespace} for gvr: ${gvr.group}/${gvr.version}, Resource=${gvr.resource}`;
       return { remaining, failure: `unexpected items still remain in namespace: ${where}` };
     } catch (error) {
@@ -132,7 +133,19 @@ export function createNamespaceController(context: ControllerContext): Controlle
   const enqueue = (namespace: corev1.Namespace): void => {
     if (namespace.metadata?.deletionTimestamp !== undefined) loop.queue.addAfter(namespace.metadata.name ?? "", SETTLE_MS);
   };
-  namespaces.addHandler({ onAdd: enqueue, onUpdate: (_, namespace) => enqueue(namespace) });
+  namespaces.addHandler({
+    onAdd: enqueue,
+    onUpdate: (_, namespace) => enqueue(namespace),
+    onDelete: ({ metadata }) => rechecks.forget(metadata?.name ?? ""),
+  });
+  pods.addHandler({
+    onDelete: ({ metadata: { namespace = "" } = {} }) => {
+      if (rechecks.attempts(namespace) === 0) return;
+      // What waited for the pods gets the short delays too.
+      rechecks.forget(namespace);
+      loop.queue.addAfter(namespace, 100);
+    },
+  });
   return loop;
 }
 
@@ -141,6 +154,6 @@ function isContent({ group, resource, namespaced, verbs }: CatalogEntry): boolea
   return namespaced && verbs.includes("delete") && verbs.includes("list") && !(group === "" && resource === "pods");
 }
 
-function longestGraceSeconds(pods: readonly corev1.Pod[]): number {
-  return pods.reduce((max, pod) => Math.max(max, isPodFinished(pod) ? 0 : (pod.spec?.terminationGracePeriodSeconds ?? 0)), 0);
+function longestGraceMs(pods: readonly corev1.Pod[]): number {
+  return pods.reduce((max, pod) => Math.max(max, isPodFinished(pod) ? 0 : (pod.spec?.terminationGracePeriodSeconds ?? 0) * 1_000), 0);
 }

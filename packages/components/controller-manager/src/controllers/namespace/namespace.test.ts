@@ -58,7 +58,7 @@ describe("namespace controller", () => {
       { namespace: "shop", name: "p" },
       { type: "merge", body: { metadata: { finalizers: null } } },
     );
-    await cluster.pass(16_000);
+    await cluster.pass(10_000);
     expect([namespaceOf(cluster).spec?.finalizers ?? [], cluster.client.objects(resources.configMaps)]).toEqual([[], []]);
     await cluster.close();
   });
@@ -106,16 +106,16 @@ describe("namespace controller", () => {
     await cluster.close();
   });
 
-  it("checks a namespace that waits for a finalizer every eight seconds", async () => {
+  it("checks a namespace that waits for a finalizer ever more rarely, down to every eight seconds", async () => {
     const cluster = await start({ pods: [], configMaps: [inShop("ConfigMap", "c", { finalizers: ["example.com/hold"] })], secrets: [] });
-    // The attempts at 5 and 10 seconds follow changes of the namespace.
-    await cluster.pass(11_000);
-    const body = { metadata: { finalizers: null } };
-    await cluster.client.patch(resources.configMaps, { namespace: "shop", name: "c" }, { type: "merge", body });
-    await cluster.pass(6_500);
-    expect(namespaceOf(cluster).spec?.finalizers).toEqual(["kubernetes"]);
-    await cluster.pass(1_000);
-    expect(namespaceOf(cluster).spec?.finalizers ?? []).toEqual([]);
+    const attempts = (): number =>
+      cluster.client.calls.filter(({ verb, resource }) => verb === "deletecollection" && resource === "configmaps").length;
+    await cluster.pass(8_500);
+    expect(attempts()).toBe(3);
+    await cluster.pass(30_000);
+    const before = attempts();
+    await cluster.pass(80_000);
+    expect(attempts() - before).toBe(10);
     await cluster.close();
   });
 
