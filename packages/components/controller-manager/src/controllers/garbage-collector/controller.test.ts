@@ -260,3 +260,34 @@ it("leaves Events alone, in both of their groups", async () => {
   expect(client.objects(resources.events)).toHaveLength(1);
   await close();
 });
+
+describe("GC6", () => {
+  it("deletes a dependent that does not block its owner in foreground too, if it has dependents", async () => {
+    const { client, pass, close } = await startTestCluster({ controllers: [createGarbageCollector] });
+    const middle = await create(client, "replicaSets", "web-1", await client.create(resources.deployments, deployment), false);
+    const pod = await create(client, "pods", "web-1-a", middle);
+    await client.update(resources.pods, { ...pod, metadata: { ...pod.metadata, finalizers: ["example.com/hold"] } });
+    await pass(1_000);
+    await client.delete(resources.deployments, key, { propagationPolicy: "Foreground" });
+    await pass(1_000);
+    expect(client.objects(resources.replicaSets)).toMatchObject([{ metadata: { finalizers: ["foregroundDeletion"] } }]);
+    await close();
+  });
+
+  it("leaves a new dependent of a waiting owner until another dependent goes", async () => {
+    const cluster = await chain();
+    const { client, pass } = cluster;
+    const setFinalizers = (finalizers: string[]): Promise<unknown> =>
+      client.patch(resources.pods, { ...key, name: "web-1-a" }, { type: "merge", body: { metadata: { finalizers } } });
+    await setFinalizers(["example.com/hold"]);
+    await client.delete(resources.deployments, key, { propagationPolicy: "Foreground" });
+    await pass(1_000);
+    await create(client, "replicaSets", "late", { ...deployment, ...client.objects(resources.deployments)[0] });
+    await pass(10_000);
+    expect(left(cluster)).toEqual([1, 2, 1]);
+    await setFinalizers([]);
+    await pass(1_000);
+    expect(left(cluster)).toEqual([0, 0, 0]);
+    await cluster.close();
+  });
+});

@@ -5,6 +5,8 @@
 // GC3. What the watches say of owners that live on is enough to leave an object alone; most changes ask nobody anything.
 // GC4. An owner in foreground deletion goes when no dependent with blockOwnerDeletion is left.
 // GC5. The finalizers orphan and foregroundDeletion stay until the watches have synced: a dependent may not have been seen yet.
+// GC6. Dependents are reconciled when their owner's foreground deletion begins, and before the owner. As upstream, one that appears
+//      later stays until the owner is reconciled again.
 // No defineController: it works on uids of every resource there is, and each step hangs on what the api-server answers to the last.
 // Source: pkg/controller/garbagecollector.
 import { ignoring } from "@lenj/base";
@@ -130,9 +132,11 @@ class GarbageCollector {
     if (before === undefined)
       for (const dependent of this.#graph.dependentsOf(node.uid))
         for (const owner of dependent.owners) if (owner.uid === node.uid) this.#reportInvalidNamespace(dependent, owner);
-    if (isNews(before, node) && !this.#isSettled(node)) this.enqueue(node.uid);
-    if (node.isDeleting && node.finalizers.includes(FOREGROUND))
+    if (!isNews(before, node)) return;
+    // GC6.
+    if (isWaiting(node) && !(before && isWaiting(before)))
       for (const dependent of this.#graph.dependentsOf(node.uid)) this.enqueue(dependent.uid);
+    if (node.isDeleting || !node.owners.every((owner) => this.#knownOwner(node, owner))) this.enqueue(node.uid);
   }
 
   /** For a reference to a namespaced owner from outside its namespace. */
@@ -234,10 +238,15 @@ class GarbageCollector {
   }
 
   /** Whether an owner is there and stays, as far as the watches have shown. */
-  #isSolid(dependent: GraphNode, { uid, name, kind }: metav1.OwnerReference): boolean {
+  #isSolid(dependent: GraphNode, owner: metav1.OwnerReference): boolean {
+    return this.#knownOwner(dependent, owner)?.isDeleting === false;
+  }
+
+  #knownOwner(dependent: GraphNode, { uid, name, kind }: metav1.OwnerReference): GraphNode | undefined {
     const known = this.#graph.get(uid);
-    if (known === undefined || known.isDeleting) return false;
-    return known.name === name && known.resource.kind === kind && (known.namespace ?? dependent.namespace) === dependent.namespace;
+    const isNamed =
+      known?.name === name && known.resource.kind === kind && (known.namespace ?? dependent.namespace) === dependent.namespace;
+    return isNamed ? known : undefined;
   }
 
   /** Undefined: an owner cannot be looked up, so the object is left alone. */
@@ -277,8 +286,11 @@ class GarbageCollector {
     const blocking = dependents.filter((dependent) =>
       dependent.owners.some((owner) => owner.uid === node.uid && owner.blockOwnerDeletion === true),
     );
-    if (blocking.length === 0) await this.#removeFinalizer(node, latest, FOREGROUND, call);
-    else for (const dependent of blocking) if (!dependent.isDeleting) this.enqueue(dependent.uid);
+    for (const dependent of blocking) if (!dependent.isDeleting) this.enqueue(dependent.uid);
+    if (blocking.length > 0) return;
+    // Upstream always reads again. That gives the other dependents the time to find their owner waiting, and to go in foreground too.
+    const fresh = dependents.length === 0 ? latest : await this.#read(node.resource, node.namespace, node.name, call);
+    if (fresh?.metadata?.uid === node.uid) await this.#removeFinalizer(node, fresh, FOREGROUND, call);
   }
 
   async #orphanDependents(node: GraphNode, latest: KubeObject, call: Call): Promise<void> {
@@ -329,6 +341,8 @@ class GarbageCollector {
       .catch(ignoring(isNotFound));
   }
 }
+
+const isWaiting = ({ isDeleting, finalizers }: GraphNode): boolean => isDeleting && finalizers.includes(FOREGROUND);
 
 /** Whether an object changed in a way that owners and finalizers have to do with. */
 function isNews(before: GraphNode | undefined, { isDeleting, finalizers, owners }: GraphNode): boolean {
