@@ -1,17 +1,18 @@
-// The client side of one cluster: its watches, its webhook and its audit log. It needs only a kubeconfig, and does not know how
-// the cluster was started.
+// The client side of one cluster: its watches, its webhook and its audit log. It does not know how the cluster was started.
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
-import { getOrInsert, pollUntil, SystemClock } from "@lenj/base";
+import { getOrInsert } from "@lenj/base";
 import { loadKubeconfig } from "@lenj/client";
 import { AuditLog } from "./audit-log.js";
 import { type APIObject, Connection } from "./connection.js";
 import { isOfDistribution } from "./normalize.js";
-import { get, type Mode, patch, post } from "./scenario.js";
+import { canaryName, Rounds } from "./rounds.js";
+import { get, type Mode, post } from "./scenario.js";
 import { customKind, sharedDefinitions } from "./scenarios/custom-resources.js";
-import { collectionOf, type Kind, kinds, objectOf } from "./scenarios/objects.js";
+import { collectionOf, type Kind, kinds } from "./scenarios/objects.js";
 import { placementKinds } from "./scenarios/placement.js";
 import { certificateRequest } from "./scenarios/subresources.js";
+import { until } from "./until.js";
 import { startWebhook, type Webhook, webhookConfigurations } from "./webhook.js";
 import { namespaceIn, type WatchEvent, Witness } from "./witness.js";
 
@@ -19,44 +20,41 @@ export interface ClusterAccess {
   readonly kubeconfig: string;
   /** Written with `auditPolicy`. Without it, audit entries are not compared. */
   readonly auditLog?: string;
+  /** In the mode `controllers`: the URLs of these components, which accept the kubeconfig's credentials. */
+  readonly servers?: { readonly controllerManager: string; readonly scheduler: string };
 }
 
 const namespaces: Kind = { apiVersion: "v1", kind: "Namespace", plural: "namespaces", isClusterScoped: true, base: {}, changes: [] };
 const customKinds = [customKind("Widget", "v1"), customKind("Gadget", "v2")];
-const waitMsMax = 180_000;
-const canaryPauseMs = 250;
 const everywhere = (kind: Kind): string => collectionOf({ ...kind, isClusterScoped: true });
 
-export async function until<T>(
-  what: string,
-  read: () => T | undefined | false | Promise<T | undefined | false>,
-  intervalMs = 20,
-): Promise<T> {
-  const value = await pollUntil(read, { clock: new SystemClock(), intervalMs, timeoutMs: waitMsMax });
-  if (value === undefined) throw new Error(`Waited ${waitMsMax / 1_000} seconds for ${what}.`);
-  return value;
-}
+export { until };
 
 export class Cluster {
   readonly witnesses = new Map<string, Witness>();
   readonly watched: Kind[] = [...Object.values(kinds), namespaces, certificateRequest];
   readonly #closing = new AbortController();
   #webhook: Webhook | undefined;
-  #canary: Promise<void> | undefined;
-  #canaryRounds = 0;
 
   private constructor(
     readonly mode: Mode,
     readonly connection: Connection,
     readonly auditLog: AuditLog | undefined,
+    readonly rounds: Rounds | undefined,
   ) {}
 
-  static async open({ kubeconfig, auditLog }: ClusterAccess, mode: Mode): Promise<Cluster> {
-    const connection = new Connection(await loadKubeconfig(kubeconfig));
-    const cluster = new Cluster(mode, connection, auditLog === undefined ? undefined : new AuditLog(auditLog));
+  static async open({ kubeconfig, auditLog, servers }: ClusterAccess, mode: Mode): Promise<Cluster> {
+    const config = await loadKubeconfig(kubeconfig);
+    const connect = (server: string): Connection => new Connection({ ...config, server });
+    const apiserver = connect(config.server);
+    const rounds =
+      servers && new Rounds({ apiserver, controllerManager: connect(servers.controllerManager), scheduler: connect(servers.scheduler) });
+    const cluster = new Cluster(mode, apiserver, auditLog === undefined ? undefined : new AuditLog(auditLog), rounds);
     try {
-      await (mode === "api" ? cluster.#installWebhook() : cluster.#installCanary());
+      if (mode === "api") await cluster.#installWebhook();
+      else cluster.watched.push(...placementKinds);
       for (const kind of cluster.watched) await cluster.#watch(kind);
+      await rounds?.start();
       return cluster;
     } catch (error) {
       cluster.close();
@@ -64,35 +62,12 @@ export class Cluster {
     }
   }
 
-  /**
-   * Resolves when the controller manager has reacted to a write. On a busy host this takes as much longer as every other reaction,
-   * so it measures quiescence better than a clock. Callers share a round.
-   */
-  canaryRound(): Promise<void> {
-    return (this.#canary ??= this.#runCanary().finally(() => (this.#canary = undefined)));
-  }
-
   close(): void {
     this.#closing.abort();
     this.#webhook?.close();
     this.auditLog?.close();
+    this.rounds?.close();
     this.connection.close();
-  }
-
-  async #installCanary(): Promise<void> {
-    this.watched.push(...placementKinds);
-    const body = objectOf(kinds.replicaSet, "twin-canary", { spec: { replicas: 0, template: { spec: { nodeSelector: null } } } });
-    await this.connection.expect(post(collectionOf(kinds.replicaSet).replace("$ns", "default"), body));
-    await this.canaryRound();
-  }
-
-  async #runCanary(): Promise<void> {
-    const path = `${collectionOf(kinds.replicaSet).replace("$ns", "default")}/twin-canary`;
-    const { metadata } = await this.connection.expect(patch(path, { spec: { minReadySeconds: ++this.#canaryRounds } }));
-    await sleep(canaryPauseMs);
-    const hasReacted = async (): Promise<boolean> =>
-      (await this.connection.expect(get(path))).status?.["observedGeneration"] === metadata?.generation;
-    await until("the controller manager", hasReacted, canaryPauseMs);
   }
 
   async #installWebhook(): Promise<void> {
@@ -128,14 +103,32 @@ export class Cluster {
 
   #onEvent(kind: Kind, event: WatchEvent): void {
     const { namespace = "", name = "" } = event.object.metadata ?? {};
+    if (name === canaryName) this.rounds?.onCanary(event.object);
     const involved = (event.object["involvedObject"] as APIObject["metadata"])?.name;
     const witness = this.witnesses.get(namespaceIn(`${namespace} ${name} ${involved} ${event.object.spec?.["nodeName"]}`));
     if (witness === undefined || isOfDistribution(name)) return;
-    getOrInsert(witness.histories, `${collectionOf(kind).replace("$ns", namespace)}/${name}`, () => []).push(event);
-    witness.eventCount++;
+    const history = getOrInsert(witness.histories, `${collectionOf(kind).replace("$ns", namespace)}/${name}`, () => []);
+    if (!isRefusal(event, history.at(-1))) witness.eventCount++;
+    history.push(event);
   }
 
   addWitness(namespace: string): Witness {
     return getOrInsert(this.witnesses, namespace, () => new Witness());
   }
+}
+
+/**
+ * The scheduler tries an unschedulable pod again whenever another scenario changes its nodes or pods, so a scenario would never be
+ * quiescent if these refusals counted as activity. A pod's first refusal does, because it adds a condition.
+ */
+function isRefusal({ type, object }: WatchEvent, previous: WatchEvent | undefined): boolean {
+  if (object.kind === "Event") return object["reason"] === "FailedScheduling";
+  if (object.kind !== "Pod" || type !== "MODIFIED" || previous === undefined) return false;
+  const essence = (pod: APIObject): string =>
+    JSON.stringify(pod, (key, value: unknown) =>
+      key === "resourceVersion" || key === "managedFields" || (key === "message" && /^0\/\d+ nodes/.test(String(value)))
+        ? undefined
+        : value,
+    );
+  return essence(object) === essence(previous.object);
 }

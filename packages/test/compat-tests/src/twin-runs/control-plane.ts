@@ -18,6 +18,18 @@ import type { Implementation, Stage } from "./stage.js";
 /** The command of each component, with the flags that only this implementation needs. */
 type Commands = Readonly<Record<"store" | "apiserver" | "controller-manager" | "scheduler", readonly string[]>>;
 
+/** Every round reads the metrics, and these would be most of them. */
+const largeMetrics = [
+  ...["plugin_execution", "framework_extension_point", "queueing_hint_execution", "event_handling"].map(
+    (name) => `scheduler_${name}_duration_seconds`,
+  ),
+  ...["request_duration_seconds", "rate_limiter_duration_seconds", "request_size_bytes", "response_size_bytes"].map(
+    (name) => `rest_client_${name}`,
+  ),
+  "workqueue_queue_duration_seconds",
+  "kubernetes_feature_enabled",
+];
+
 export function releaseOf(directory: string): string {
   const output = execFileSync(join(directory, "kube-apiserver"), ["--version"], { encoding: "utf8" });
   return /\d+\.\d+/.exec(output)?.[0] ?? output;
@@ -40,12 +52,18 @@ export async function startControlPlane({ release, upstream }: Implementation, m
 
 function upstreamCommands(directory: string, scratch: string): Commands {
   // The default rate limits would make a scenario wait for the requests of the others.
-  const rates = ["--kube-api-qps=1000", "--kube-api-burst=1000"];
+  const client = [
+    "--kube-api-qps=1000",
+    "--kube-api-burst=1000",
+    "--authorization-always-allow-paths=/metrics,/readyz",
+    `--disabled-metrics=${largeMetrics}`,
+  ];
   return {
     store: [join(directory, "etcd"), "--unsafe-no-fsync"],
-    apiserver: [join(directory, "kube-apiserver"), "--allow-privileged", "--endpoint-reconciler-type=none"],
-    "controller-manager": [join(directory, "kube-controller-manager"), ...rates, `--flex-volume-plugin-dir=${scratch}/flex`],
-    scheduler: [join(directory, "kube-scheduler"), ...rates],
+    // It then spends less time on garbage collection.
+    apiserver: ["env", "GOGC=300", join(directory, "kube-apiserver"), "--allow-privileged", "--endpoint-reconciler-type=none"],
+    "controller-manager": [join(directory, "kube-controller-manager"), ...client, `--flex-volume-plugin-dir=${scratch}/flex`],
+    scheduler: [join(directory, "kube-scheduler"), ...client],
   };
 }
 
@@ -93,16 +111,25 @@ async function startProcesses(processes: Processes, commands: Commands, mode: Mo
   if (mode === "api") return { kubeconfig, auditLog };
 
   const signer = await createAuthority({ commonName: "twin-signer", validDays: 1, nowMs: Date.now() });
-  const client = [`--kubeconfig=${kubeconfig}`, "--leader-elect=false", "--bind-address=127.0.0.1", "--secure-port=0"];
-  await processes.spawn("scheduler", [...commands.scheduler, ...client]);
+  const client = [
+    `--kubeconfig=${kubeconfig}`,
+    "--leader-elect=false",
+    ...serverFlags.filter((flag) => /^--(bind-address|tls-)/.test(flag)),
+  ];
+  const [schedulerPort, managerPort] = [await freePort(), await freePort()];
+  await processes.spawn("scheduler", [...commands.scheduler, ...client, `--secure-port=${schedulerPort}`]);
   await processes.spawn("controller-manager", [
     ...commands["controller-manager"],
     ...client,
+    `--secure-port=${managerPort}`,
     "--use-service-account-credentials",
     ...[`--root-ca-file=${processes.directory}/ca.crt`, `--service-account-private-key-file=${processes.directory}/accounts.key`],
     ...[`--cluster-signing-cert-file=${write("signer.crt", signer.cert)}`, `--cluster-signing-key-file=${write("signer.key", signer.key)}`],
     // No kubelet sends heartbeats.
     ...["--node-monitor-grace-period=24h", "--node-startup-grace-period=24h", "--node-monitor-period=500ms"],
   ]);
-  return { kubeconfig };
+  return {
+    kubeconfig,
+    servers: { controllerManager: `https://127.0.0.1:${managerPort}`, scheduler: `https://127.0.0.1:${schedulerPort}` },
+  };
 }

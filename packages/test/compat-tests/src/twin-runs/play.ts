@@ -1,22 +1,26 @@
 // Plays one scenario on one cluster.
 import { setTimeout as sleep } from "node:timers/promises";
 import { canonicalJSON, compareStrings } from "@lenj/base";
-import { type Cluster, until } from "./cluster.js";
+import type { Cluster } from "./cluster.js";
 import type { APIObject, Response } from "./connection.js";
 import { kubeletRequests } from "./kubelet.js";
 import { merge } from "./merge.js";
 import { Normalizer } from "./normalize.js";
 import * as observe from "./observe.js";
-import { type Fields, get, type KubeletAction, type Operation, post, type Request, type Scenario } from "./scenario.js";
+import { type Fields, get, type KubeletAction, type Operation, patch, post, type Request, remove, type Scenario } from "./scenario.js";
 import { create, kinds } from "./scenarios/objects.js";
+import { release } from "./scenarios/verbs.js";
+import { until } from "./until.js";
 import type { Witness } from "./witness.js";
 
 const absentUID = "00000000-0000-4000-8000-000000000001";
-/** The Job controller collects changes for a second before it acts. */
-const quietMsMin = 1_600;
-const quietRoundsMin = 4;
 /** A controller that keeps writing is compared as it is after this many rounds. */
-const roundsMax = 60;
+const roundsMax = 20;
+/** Controllers keep working on these kinds: periodically, for retries, or whenever another scenario adds a node. Owners come first. */
+const busyKinds = [
+  ...["HorizontalPodAutoscaler", "CronJob", "Deployment", "DaemonSet", "StatefulSet", "Job", "ReplicaSet", "ReplicationController"],
+  ...["Pod", "PersistentVolumeClaim", "PersistentVolume", "Node"],
+];
 
 export async function play(scenario: Scenario, cluster: Cluster, namespace: string): Promise<observe.Observation> {
   try {
@@ -58,7 +62,19 @@ class Player {
       steps.push([...[...this.#witness.histories.values()].map(observe.historyEntry), ...objects.map(observe.objectEntry)]);
     }
     const normalizer = new Normalizer(this.#namespace, this.#witness);
-    return steps.map((entries) => observe.stepOf(entries, normalizer));
+    const observation = steps.map((entries) => observe.stepOf(entries, normalizer));
+    if (!isAPI) await this.#clear();
+    return observation;
+  }
+
+  /** Deletes what would cost CPU time for the rest of the run. Deleting the namespace would cost several times as much. */
+  async #clear(): Promise<void> {
+    const { connection } = this.#cluster;
+    for (const [path, object] of this.#witness.objects())
+      if (JSON.stringify(object.metadata).includes("example.com/hold")) await connection.send(patch(path, release));
+    for (const kind of busyKinds)
+      for (const [path, object] of this.#witness.objects())
+        if (object.kind === kind) await connection.send(remove(path, { gracePeriodSeconds: 0, propagationPolicy: "Background" }));
   }
 
   async #prepare(request: Request): Promise<void> {
@@ -158,13 +174,13 @@ class Player {
     return objects;
   }
 
+  /** Waits for a whole round in which nothing happens. */
   async #settle(): Promise<void> {
-    let quiet = { count: -1, sinceMs: 0, rounds: 0 };
-    for (let round = 0; round < roundsMax; round++) {
-      const count = this.#witness.eventCount;
-      if (count !== quiet.count) quiet = { count, sinceMs: performance.now(), rounds: 0 };
-      if (quiet.rounds++ >= quietRoundsMin && performance.now() - quiet.sinceMs >= quietMsMin) return;
-      await this.#cluster.canaryRound();
+    // This round may have begun before the operation.
+    await this.#cluster.rounds?.next();
+    for (let round = 0, count = -1; round < roundsMax && count !== this.#witness.eventCount; round++) {
+      count = this.#witness.eventCount;
+      await this.#cluster.rounds?.next();
     }
   }
 }

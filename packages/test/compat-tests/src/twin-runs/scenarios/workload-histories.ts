@@ -101,7 +101,7 @@ export const missedRuns = onNode(1, (dice) => {
     concurrencyPolicy: dice.pick("Allow", "Forbid", "Replace"),
     failedJobsHistoryLimit: 0,
   };
-  const due = (): Request => setStatus(pathOf(cronJob), { lastScheduleTime: dice.pick(longAgo, "1915-01-01T00:00:00Z") });
+  const due = (): Request => setStatus(pathOf(cronJob), { lastScheduleTime: dice.pick(longAgo, "1900-01-01T00:00:00Z") });
   const namesake = create(kinds.job, "other", { metadata: { ownerReferences: [{ ...ownerOf(kinds.configMap), controller: true }] } });
   const moves = dice.moves(
     3,
