@@ -1,5 +1,6 @@
 // One sync of a running pod: directories, cgroup, volumes, then the steps of its plan. Upstream: Kubelet.SyncPod, kuberuntime SyncPod.
 import { delay, emulatedRelease, type Timer } from "@lenj/base";
+import { hasChange } from "@lenj/component-base/emulation";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Draft } from "../cri/core/draft.js";
 import { describeCRIError } from "../cri/core/errors.js";
@@ -108,8 +109,8 @@ export class PodSyncer {
     for (const held of plan.heldBack) {
       waiting.set(held.name, { reason: "CrashLoopBackOff", message: held.message });
       retryAtMs = earliest(retryAtMs, held.untilMs);
-      // Before 1.35, a back-off is retried like any other failure.
-      if (emulatedRelease() < "1.35") retryAtMs = earliest(retryAtMs, ports.clock.wallMs() + retryMs);
+      if (!hasChange("containerBackOffAwaitsItsEnd", { release: emulatedRelease() }))
+        retryAtMs = earliest(retryAtMs, ports.clock.wallMs() + retryMs);
       ports.events.record(
         pod,
         "Warning",

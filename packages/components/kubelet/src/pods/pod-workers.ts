@@ -177,7 +177,7 @@ export class PodWorkers {
     await cgroups.updateQOS(
       this.all()
         .filter((worker) => worker.stage !== "stopped")
-        .map((worker) => worker.pod),
+        .map((worker) => worker.granted),
     );
   }
 
