@@ -40,11 +40,11 @@ export function toValue(data: unknown, type: CelType = dynType): Value {
         type,
       );
     case "timestamp":
-      return timeOf(data as string);
+      return timeOf(textOf(data));
     case "duration":
-      return parseSchemaDuration(data as string) ?? fail(`Invalid duration ${String(data)}`);
+      return parseSchemaDuration(textOf(data)) ?? fail(`Invalid duration ${String(data)}`);
     case "bytes":
-      return Uint8Array.from(atob(data as string), (char) => char.charCodeAt(0));
+      return Uint8Array.from(atob(textOf(data)), (char) => char.charCodeAt(0));
     default:
       return untyped(data);
   }
@@ -63,8 +63,11 @@ function fail(message: string): never {
 }
 
 function expect(isRight: boolean, data: unknown, what: string): unknown {
-  return isRight ? data : fail(`invalid data, expected ${what}, got ${Array.isArray(data) ? "array" : typeof data}`);
+  return isRight ? data : fail(`invalid data, expected ${what}, got ${Array.isArray(data) ? "[]interface {}" : typeof data}`);
 }
+
+/** Validation lets a list pass for a string that has a format. */
+const textOf = (data: unknown): string => expect(typeof data === "string", data, "string") as string;
 
 function timeOf(text: string): Value {
   const isDate = /^\d{4}-\d\d-\d\d$/.test(text);

@@ -1,5 +1,5 @@
 // What the handlers ask of the schema machinery: bytes to objects and back.
-import type { GroupVersionKind, KubernetesObject, PatchSchema } from "@lenj/apimachinery";
+import { formatAPIVersion, type GroupVersionKind, type KubernetesObject, type PatchSchema } from "@lenj/apimachinery";
 import type { Shape } from "@lenj/apimachinery/apply";
 import { parseYAMLDocuments, type YAMLDocument, YAMLError } from "@lenj/apimachinery/yaml";
 import { decodeUTF8 } from "@lenj/base/bytes";
@@ -65,4 +65,11 @@ export interface ObjectCodec {
   encodeStored(object: KubernetesObject, kind: GroupVersionKind): Uint8Array;
   /** Reads either form. Throws Error when the value is damaged. */
   decodeStored(bytes: Uint8Array): KubernetesObject;
+}
+
+/** Why a body that names another kind cannot be decoded. `isKnown`: the server has that kind. */
+export function whyOtherKind({ group, version, kind }: GroupVersionKind, expected: GroupVersionKind, isKnown: boolean): string {
+  return isKnown
+    ? `converting (${version}.${kind}) to (${expected.group.replace(/\..*/, "").replace(/^(events)?$/, "core")}.${expected.kind}): unknown conversion`
+    : `no kind "${kind}" is registered for version "${formatAPIVersion(group, version)}"`;
 }

@@ -2,7 +2,8 @@
 // Source: k8s.io/apiserver pkg/endpoints/request/requestinfo.go.
 
 import { queryBoolean } from "@lenj/apimachinery";
-import { attempt } from "@lenj/base";
+import { attempt, succeeds } from "@lenj/base";
+import { parseListOptions, parseSelectors } from "./list-options.js";
 
 export interface RequestInfo {
   readonly isResourceRequest: boolean;
@@ -89,7 +90,8 @@ export function parseRequestInfo(method: string, path: string, query: URLSearchP
   if (name === "" && verb === "get") {
     verb = queryBoolean(query, "watch") ? "watch" : "list";
     // Options that cannot be read select nothing.
-    if (/^([+-]?\d+)?$/.test(query.get("limit") ?? "")) name = nameInFieldSelector(query.get("fieldSelector") ?? "");
+    const pinned = nameInFieldSelector(query.get("fieldSelector") ?? "");
+    if (pinned !== "" && succeeds(() => parseSelectors(parseListOptions(query)))) name = pinned;
   }
   if (name === "" && verb === "delete") verb = "deletecollection";
   return {

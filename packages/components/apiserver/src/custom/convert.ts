@@ -68,6 +68,8 @@ export function convertByWebhook({ webhook, caller, newUID }: WebhookConversion)
   };
   return (objects, to, signal) => {
     const apiVersion = formatAPIVersion(to.group, to.version);
+    // An apply that prunes every field leaves an object that has only its type.
+    if (objects.every((object) => Object.keys(object).length === 2)) return convertByName(objects, to);
     const others = objects.filter((object) => object.apiVersion !== apiVersion);
     const [first] = others;
     if (first === undefined) return objects;

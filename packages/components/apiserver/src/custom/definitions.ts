@@ -1,7 +1,7 @@
 // Serves what the definitions of custom resources in the store describe, and brings the definitions through their life.
 //
 // Owns:  the part of the live resources that comes from definitions; their status; their end.
-// D1. A resource is served from the moment its names are accepted; only then does its definition say "Established".
+// D1. A resource is served from the moment its names are accepted; only then does its definition say "Established", and discovery show it.
 // D2. Caches and watches of a resource last as long as neither its spec nor its names change.
 // D3. A definition ends after its last instance. Until then nobody makes new ones.
 // Source: k8s.io/apiextensions-apiserver pkg/controller/{status,establish,finalizer}.
@@ -84,8 +84,10 @@ export class CustomResources {
       if (former === undefined) return;
       this.#served.delete(name);
       live.replace(memberOf(former), []);
+      live.setListed(memberOf(former), true);
       return;
     }
+    live.setListed(memberOf(definition), isTrue(definition, "Established"));
     if (former !== undefined && former.metadata?.uid === definition.metadata?.uid && isServedAlike(former, definition)) return;
     this.#served.set(name, definition);
     try {

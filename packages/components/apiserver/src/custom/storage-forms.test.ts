@@ -141,6 +141,23 @@ describe("a custom resource", () => {
     });
   });
 
+  it("keeps a null in the response to a dry run", async () => {
+    await define(versionOf("v1", { tier: { ...text, nullable: true } }));
+    const body = { apiVersion: "example.com/v1", kind: "Plan", metadata: { name: "a" }, spec: { tier: null } };
+    expect((await front.request("POST", `${plans("v1")}?dryRun=All`, { body })).document).toHaveProperty("spec.tier", null);
+  });
+
+  it("may have a list for a string with a format, which fails a rule and every later apply", async () => {
+    const time = { ...text, format: "date-time" };
+    await define(versionOf("v1", { free: time, ruled: { ...time, "x-kubernetes-validations": [{ rule: "self.getFullYear() > 1" }] } }));
+    expect(await create("v1", { ruled: [] })).toMatchObject({
+      code: 422,
+      message: expect.stringContaining("expected string, got []interface {}"),
+    });
+    await create("v1", { free: [] });
+    expect((await apply("v1", {})).document).toMatchObject({ code: 500, message: expect.stringContaining("failed to create manager") });
+  });
+
   it("has its selectable fields in the OpenAPI document", async () => {
     await define({ ...versionOf("v1", { tier: text }), selectableFields: [{ jsonPath: ".spec.tier" }] });
     const { document } = await front.request("GET", "/openapi/v3/apis/example.com/v1");
@@ -192,6 +209,11 @@ it("refuses an apply that would change the scale", async () => {
 });
 
 describe("a definition", () => {
+  it("may have no rule for a field without a type", async () => {
+    const free = { "x-kubernetes-preserve-unknown-fields": true, "x-kubernetes-validations": [{ rule: "true" }] };
+    await expect(post([versionOf("v1", { free })])).rejects.toThrow("422");
+  });
+
   it("is served from the form in which upstream stores it, and says that it is not structural", async () => {
     const spec = {
       group: "example.com",
@@ -233,6 +255,7 @@ describe("a definition", () => {
     });
     await post([versionOf("v1", {})], { spec: bundle("Cg==") });
     await until(() => hasCondition(definition, "Established=False InvalidCABundle"));
+    expect([(await front.request("GET", plans("v1"))).code, (await front.request("GET", "/apis/example.com/v1")).code]).toEqual([200, 404]);
     await merge(definition, { spec: bundle(null) });
     await until(() => hasCondition(definition, "Established=True InitialNamesAccepted"));
     expect((await merge(definition, { spec: bundle("Cg==") })).document).toMatchObject({

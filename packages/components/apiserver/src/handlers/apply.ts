@@ -27,12 +27,13 @@ export async function applyObject(
   update: UpdateRequest,
 ): Promise<UpdateResult> {
   const { options } = request;
+  const { declaration, subresource } = call.endpoint;
+  const mayCreate = subresource === undefined || subresource.createsOnApply === true || declaration.allowCreateOnUpdate;
   for (;;) {
     try {
       return await updateObject(context, call, update);
     } catch (error) {
-      if (!isAbsence(error, call) || (call.endpoint.subresource !== undefined && !call.endpoint.declaration.allowCreateOnUpdate))
-        throw error;
+      if (!isAbsence(error, call) || !mayCreate) throw error;
     }
     const object = await appliedObject(context, call, undefined, request);
     if (object.metadata?.uid) throw newConflict(groupResourceOf(call), call.name, uidWithoutObject(object.metadata.uid));

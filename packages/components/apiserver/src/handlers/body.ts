@@ -10,9 +10,10 @@ import {
   metadataOf,
   newBadRequest,
   newInvalid,
+  parseAPIVersion,
 } from "@lenj/apimachinery";
 import { stringifyExactJSON } from "@lenj/apimachinery/schema";
-import type { DecodedObject, ParsedYAML } from "../core/codec.js";
+import { type DecodedObject, type ParsedYAML, whyOtherKind } from "../core/codec.js";
 import type { BodyEncoding } from "../core/media-type.js";
 import { type Call, kindOf, type PatchRequest, type WriteOptions } from "./call.js";
 
@@ -49,8 +50,11 @@ export function normalizePatched(call: Call, patched: KubernetesObject, request:
   const kind = kindOf(call);
   const refuse = (why: string): Error => newInvalidPatch(type === "strategic" ? formatGoValue(patch) : stringifyExactJSON(patched), why);
   const [apiVersion, kindName] = [patched.apiVersion || apiVersionOf(kind), patched.kind || kind.kind];
-  if (type !== "strategic" && declaration.definition === undefined && (apiVersion !== apiVersionOf(kind) || kindName !== kind.kind))
-    throw refuse(`no kind ${JSON.stringify(kindName)} is registered for version ${JSON.stringify(apiVersion)}`);
+  if (type !== "strategic" && apiVersion.split("/").length > 2) throw refuse(`unexpected GroupVersion string: ${apiVersion}`);
+  if (type !== "strategic" && declaration.definition === undefined && (apiVersion !== apiVersionOf(kind) || kindName !== kind.kind)) {
+    const found = { ...parseAPIVersion(apiVersion), kind: kindName };
+    throw refuse(whyOtherKind(found, kind, resource.codec.hasKind(found)));
+  }
   let decoded: DecodedObject;
   try {
     decoded = resource.codec.normalize(patched, kind);

@@ -32,11 +32,14 @@ export async function listObjects(context: HandlerContext, call: Call, options: 
     : { ...result, states: result.states.map((state) => decorated(call, state)) };
 }
 
-async function listStored(context: HandlerContext, call: Call, options: ListOptions): Promise<ListResult> {
-  validateListOptions(options);
-  if (call.endpoint.declaration.storage === undefined) return listComputed(context, call, options);
+async function listStored(context: HandlerContext, call: Call, given: ListOptions): Promise<ListResult> {
+  validateListOptions(given);
+  if (call.endpoint.declaration.storage === undefined) return listComputed(context, call, given);
   const store = storeOf(call.endpoint.resource);
-  const selection = selectionOf(call, options, store);
+  const selection = selectionOf(call, given, store);
+  // A list of one name has no pages, though a token that comes with it must be a good one.
+  if (given.continue !== "") planList(given);
+  const options = selection.exactKey === undefined ? given : { ...given, limit: 0, continue: "" };
   const plan = planList(options);
   // A cache "as it is" has no need of pages. Source: cacher ignores the limit of resourceVersion=0.
   const hasCache = context.hasWatchCache !== false && call.endpoint.declaration.storage.ttlSeconds === undefined;

@@ -74,6 +74,7 @@ export class ManagedFieldsTracker {
       const isCustomScale = isCustom(call) && !speaksOwnKind(call);
       if (isCustomScale && !live?.metadata?.managedFields)
         throw scaleNotConverted("failed to create manager for existing fields: failed to convert live object", { ...config, metadata: {} });
+      if (live !== undefined && isCustom(call) && !isCustomScale) checkLive(live, config, this.#endpointOf(call).shape);
       const applied = await this.#withVersions(call, (endpoint) => applyConfiguration(endpoint, live, config, request));
       if (isCustomScale && applied.isChanged) throw scaleNotConverted("failed to convert new object", config);
       return applied;
@@ -120,7 +121,7 @@ export class ManagedFieldsTracker {
    */
   async #withVersions<T>(call: Call, work: (endpoint: ApplyEndpoint) => T): Promise<T> {
     const endpoint = this.#endpointOf(call);
-    const answers = new Map<string, KubernetesObject>();
+    const answers = new Map<string, KubernetesObject | Error>();
     const convert = (object: Typed, to: string, context = ""): Typed | undefined => {
       try {
         return this.#convert(call, object, to, answers);
@@ -133,7 +134,7 @@ export class ManagedFieldsTracker {
         return work({ ...endpoint, versions: { ...endpoint.versions, convert } });
       } catch (error) {
         if (!(error instanceof ConversionPending)) throw error;
-        answers.set(error.question, await error.answer.catch((cause: unknown) => Promise.reject(new ConversionFailed(messageOf(cause)))));
+        answers.set(error.question, await error.answer.catch((cause: Error) => cause));
       }
     }
   }
@@ -179,13 +180,14 @@ export class ManagedFieldsTracker {
     throw new Error(invalidVersion + apiVersion);
   }
 
-  #convert(call: Call, object: Typed, apiVersion: string, answers: ReadonlyMap<string, KubernetesObject>): Typed | undefined {
+  #convert(call: Call, object: Typed, apiVersion: string, answers: ReadonlyMap<string, KubernetesObject | Error>): Typed | undefined {
     if (object.value["apiVersion"] === apiVersion) return object;
     const { resource } = call.endpoint;
     const kind = this.#kindIn(call, apiVersion);
     if (kind === undefined) return undefined;
     const question = (): string => `${apiVersion} ${stringifyExactJSON(object.value)}`;
     const answer = answers.size === 0 ? undefined : answers.get(question());
+    if (answer instanceof Error) throw answer;
     const converted = answer ?? resource.convert({ ...object.value } as KubernetesObject, kind, call.signal);
     if (converted instanceof Promise) throw new ConversionPending(question(), converted);
     const value = { ...converted, apiVersion } as unknown as Typed["value"];
@@ -219,6 +221,19 @@ const isCustom = ({ endpoint }: Call): boolean => endpoint.declaration.definitio
 
 function checkContent({ metadata: _metadata, ...content }: KubernetesObject, shape: Typed["shape"]): void {
   checkType({ value: content as Typed["value"], shape }, { allowsDuplicates: true });
+}
+
+/** Validation accepts some values that the merge cannot read, such as an empty list for an integer or string. */
+function checkLive(live: KubernetesObject, config: KubernetesObject, shape: Typed["shape"]): void {
+  try {
+    checkContent(live, shape);
+  } catch (error) {
+    if (live.metadata?.managedFields) checkType({ value: config as Typed["value"], shape });
+    const step = live.metadata?.managedFields
+      ? `failed to create typed live object (${describe(live)})`
+      : `failed to create manager for existing fields: failed to convert new object (${describe(live)}) to smd typed`;
+    throw newPlainError(`${step}: ${messageOf(error)}`);
+  }
 }
 
 function describe({ metadata, apiVersion = "", kind = "" }: KubernetesObject): string {

@@ -87,7 +87,7 @@ async function createOnce(
     // Upstream finds it when it stores the object, so other errors come first and a dry run passes.
     if (/^0*[1-9]\d*$/.test(object.metadata?.resourceVersion ?? "") && !isUpdate)
       throw newPlainError("resourceVersion should not be set on objects to be created");
-    const created = await store.create(key, object, call.signal).catch((error: unknown) => {
+    const created = await store.create(key, object, call.signal, declaration.isStoredWithoutDefaults).catch((error: unknown) => {
       // As upstream, an object that fits only without its managed fields is stored without them.
       if (needsManagedFields || !isStorageError(error, "TOO_LARGE")) throw error;
       delete metadataOf(object).managedFields;

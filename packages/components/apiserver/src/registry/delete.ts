@@ -1,5 +1,13 @@
 // Deletes stored objects. Source: k8s.io/apiserver pkg/registry/generic/registry/store.go Delete, DeleteCollection.
-import { beforeDelete, cloneJSON, type DeleteOptions, type DeleteOutcome, hasReason, type KubernetesObject } from "@lenj/apimachinery";
+import {
+  beforeDelete,
+  cloneJSON,
+  cloneRequest,
+  type DeleteOptions,
+  type DeleteOutcome,
+  hasReason,
+  type KubernetesObject,
+} from "@lenj/apimachinery";
 import { ignoring } from "@lenj/base";
 import { CachedObject } from "../core/cached-object.js";
 import { type Call, contextOf } from "../handlers/call.js";
@@ -18,7 +26,7 @@ export interface DeleteResult {
   /** The last state for objects that are gone, else the state that waits for its end. */
   readonly state: CachedObject;
   readonly isGone: boolean;
-  /** A dry run that would remove the object by dropping its last finalizer. Upstream responds with an empty object of the kind. */
+  /** The response is an empty object of the kind. */
   readonly isBlank?: boolean;
 }
 
@@ -32,19 +40,20 @@ export async function deleteStored(context: RegistryContext, call: Call, deletio
   const requestContext = contextOf(call, context, dryRun);
   let plan!: { object: KubernetesObject; options: DeleteOptions; outcome: DeleteOutcome };
   const mutate = async (current: CachedObject): Promise<Change> => {
-    const [object, options] = [cloneJSON(current.object), cloneJSON(deletion.options)];
+    const [object, options] = [cloneRequest(current.object), cloneJSON(deletion.options)];
     const outcome =
       extension?.beforeDelete?.(object, options, requestContext) ?? beforeDelete(declaration, object, options, requestContext);
     plan = { object: outcome === "remove" || outcome === "pending" ? current.object : object, options, outcome };
     if (outcome === "pending") return { keep: true };
     await deletion.admit?.(current.object, options);
     if (dryRun) return { keep: true };
+    if (dropsLastFinalizer(plan) && options.preconditions?.resourceVersion !== undefined)
+      throw newStoragePreconditionFailed(call, preconditionText("ResourceVersion", "", current.object.metadata?.resourceVersion));
     return outcome === "remove" ? { remove: current.object } : { write: object };
   };
   let result = await store.update(key, mutate, call.signal, known);
   const isGone = plan.outcome === "remove" || plan.outcome === "updateAndRemove";
-  const isBlank = plan.outcome === "remove" && Boolean(plan.object.metadata?.finalizers?.length);
-  if (dryRun) return { state: new CachedObject(key, result.state.revision, plan.object), isGone, isBlank };
+  if (dryRun) return { state: new CachedObject(key, result.state.revision, plan.object), isGone, isBlank: dropsLastFinalizer(plan) };
   context.journal.record(call, "delete", result);
   if (plan.outcome === "updateAndRemove") {
     result = await removeMarked(call, { ...deletion, options: plan.options }, result.state);
@@ -53,6 +62,10 @@ export async function deleteStored(context: RegistryContext, call: Call, deletio
   if (result.change === "removed") await extension?.afterDelete?.(result.state.object);
   return { state: result.state, isGone };
 }
+
+/** Upstream goes on with an empty object then: a dry run responds with it, and a precondition takes its resourceVersion. */
+const dropsLastFinalizer = ({ object, outcome }: { object: KubernetesObject; outcome: DeleteOutcome }): boolean =>
+  outcome === "remove" && Boolean(object.metadata?.finalizers?.length);
 
 /** The second write of a deletion without a grace period. Others react to the first, and may remove the object sooner. */
 async function removeMarked(call: Call, { options, admit }: Deletion, marked: CachedObject): Promise<ChangeResult> {

@@ -40,6 +40,7 @@ export class LiveResources {
   #extensions: ReadonlyMap<string, ResourceExtension> = new Map();
   /** Undefined after a change, until somebody asks: a server with a thousand definitions begins with as many changes. */
   #current: ServedResources | undefined;
+  readonly #unlisted = new Set<string>();
   readonly #observers = new Set<() => void>();
 
   constructor(options: LiveResourcesOptions) {
@@ -89,6 +90,13 @@ export class LiveResources {
     }
     this.#publish();
     if (former !== undefined) this.#end(former);
+  }
+
+  /** Whether discovery and OpenAPI show what is served under `name`. */
+  setListed(name: string, isListed: boolean): void {
+    if (this.#unlisted.has(name) !== isListed) return;
+    if (!this.#unlisted.delete(name)) this.#unlisted.add(name);
+    this.#publish();
   }
 
   servedUnder(name: string): readonly ServedResource[] {
@@ -169,7 +177,9 @@ export class LiveResources {
 
   #snapshot(): ServedResources {
     const names = [...this.#members.keys()].sort();
-    const all = names.flatMap((name) => this.#members.get(name)?.resources ?? []);
+    const all = names.flatMap((name) =>
+      this.servedUnder(name).map((resource) => (this.#unlisted.has(name) ? { ...resource, isUnlisted: true } : resource)),
+    );
     return new ServedResources(
       all.map((resource) => {
         const { gvk, plural } = resource.declaration;

@@ -133,11 +133,11 @@ export class ObjectStore {
     return resourceVersion ? { ...read, metadata: { ...read.metadata, resourceVersion } } : read;
   }
 
-  /** Throws StatusError AlreadyExists. The object's resourceVersion is set to that of the write. */
-  async create(key: string, object: KubernetesObject, signal?: AbortSignal): Promise<CachedObject> {
+  /** Throws StatusError AlreadyExists. The object's resourceVersion is set to that of the write. `isOutdated`: the next write is not skipped. */
+  async create(key: string, object: KubernetesObject, signal?: AbortSignal, isOutdated = false): Promise<CachedObject> {
     const { ttlSeconds } = this.#placement;
     const written = await this.#slicer.stage(object, () => this.#form.write(object, signal));
-    const write = this.#written?.expect(key, written.value, written.object);
+    const write = this.#written?.expect(key, written.value, written.object, isOutdated);
     const outcome = await this.storage.create(this.keyPrefix + key, written.value, { signal, ttlSeconds });
     if (!outcome.done) throw newAlreadyExists(this.groupResource, metadataOf(object).name ?? "");
     return write?.stateAt(outcome.revision) ?? stamp(key, written.object, outcome.revision);

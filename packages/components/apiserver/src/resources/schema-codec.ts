@@ -33,7 +33,7 @@ import {
 } from "@lenj/apimachinery/schema";
 import { onlyDocument, YAMLError } from "@lenj/apimachinery/yaml";
 import { asBytes, type Bytes, decodeUTF8, encodeHex, encodeUTF8 } from "@lenj/base/bytes";
-import { type DecodedObject, type ObjectCodec, type ParsedYAML, yamlDocumentsOf } from "../core/codec.js";
+import { type DecodedObject, type ObjectCodec, type ParsedYAML, whyOtherKind, yamlDocumentsOf } from "../core/codec.js";
 import type { BodyEncoding } from "../core/media-type.js";
 import { StoredMessages } from "./stored-messages.js";
 
@@ -78,7 +78,10 @@ export class SchemaCodec implements ObjectCodec {
   }
 
   settle(object: KubernetesObject, kind: GroupVersionKind, asStored = false): KubernetesObject {
-    return settle(this.#schemaOf(kind), object as unknown as Record<string, unknown>, asStored) as unknown as KubernetesObject;
+    const schema = this.#schemaOf(kind);
+    // In a custom resource, null and empty values are data.
+    if (schema.custom !== undefined) return object;
+    return settle(schema, object as unknown as Record<string, unknown>, asStored) as unknown as KubernetesObject;
   }
 
   patchSchema(kind: GroupVersionKind): PatchSchema | undefined {
@@ -191,10 +194,7 @@ export class SchemaCodec implements ObjectCodec {
       );
     const found = { ...parseAPIVersion(apiVersion), kind };
     if (this.hasKind(found) && kind === expected.kind) throw otherVersion;
-    const why =
-      this.hasKind(found) && !isOptions
-        ? `converting (${found.version}.${kind}) to (${expected.group.replace(/\..*/, "") || "core"}.${expected.kind}): unknown conversion`
-        : `no kind "${kind}" is registered for version "${apiVersion}"`;
+    const why = whyOtherKind(found, expected, this.hasKind(found) && !isOptions);
     throw isOptions ? newBadRequest(why) : cannotBeHandled(found, expected, why);
   }
 

@@ -15,8 +15,8 @@ export class WrittenStates {
   readonly #writes = new Map<string, Write>();
 
   /** Call before the store gets the value. `object` is what reading the value gives; nobody changes it any more. */
-  expect(key: string, value: Uint8Array, object: KubernetesObject): Write {
-    const write = new Write(key, value, object);
+  expect(key: string, value: Uint8Array, object: KubernetesObject, isOutdated = false): Write {
+    const write = new Write(key, value, object, isOutdated);
     this.#writes.delete(key);
     this.#writes.set(key, write);
     if (this.#writes.size > writesMax) this.#writes.delete(this.#writes.keys().next().value as string);
@@ -39,11 +39,12 @@ export class Write {
     readonly key: string,
     readonly value: Uint8Array,
     readonly object: KubernetesObject,
+    readonly isOutdated: boolean,
   ) {}
 
   /** One state for the writer and the cache, which both ask with the revision of the write (W2). */
   stateAt(revision: number): CachedObject {
-    if (this.#state === undefined) return (this.#state = stamp(this.key, this.object, revision));
+    if (this.#state === undefined) return (this.#state = stamp(this.key, this.object, revision, this.isOutdated));
     if (this.#state.revision === revision) return this.#state;
     const { object } = this;
     return stamp(this.key, { ...object, metadata: { ...object.metadata } }, revision);

@@ -101,16 +101,10 @@ function documentMaker({ declaration, codec, representation, includeObject, nowM
       case "Table": {
         const omitColumns = !isFirst;
         isFirst = false;
-        const options = { apiVersion: transform.apiVersion, includeObject, nowMs: nowMs(), omitColumns };
-        const table = tableOf(
-          declaration,
-          item.type === "BOOKMARK" ? [] : [object],
-          { resourceVersion: object.metadata?.resourceVersion ?? "" },
-          options,
-        );
-        return item.type === "BOOKMARK" && item.endsInitialEvents
-          ? bookmarkTable(table, partialMetadata(declaration, object, transform.apiVersion))
-          : table;
+        // The end of the initial events is told by an annotation, which a Table can carry only on a row's object.
+        const included = includeObject === "None" && item.type === "BOOKMARK" && item.endsInitialEvents ? "Metadata" : includeObject;
+        const options = { apiVersion: transform.apiVersion, includeObject: included, nowMs: nowMs(), omitColumns };
+        return tableOf(declaration, [object], { resourceVersion: object.metadata?.resourceVersion ?? "" }, options);
       }
       case "object":
         return object;
@@ -118,11 +112,6 @@ function documentMaker({ declaration, codec, representation, includeObject, nowM
         return partialMetadata(declaration, object, transform.apiVersion);
     }
   };
-}
-
-/** The end of the initial events is told by an annotation, which a Table can carry only on a row's object. Source: handlers/response.go. */
-function bookmarkTable(table: object, object: object): object {
-  return { ...table, rows: [{ cells: [], object }] };
 }
 
 /** Frames of a four byte length each, holding a metav1.WatchEvent. Source: serializer/protobuf, framer.NewLengthDelimitedFrameWriter. */

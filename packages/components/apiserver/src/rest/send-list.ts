@@ -1,5 +1,5 @@
 // List responses. Every representation is encoded item by item, so that a long list does not block other requests.
-import { type KubernetesObject, parseAPIVersion } from "@lenj/apimachinery";
+import { defaultTable, type KubernetesObject, parseAPIVersion } from "@lenj/apimachinery";
 import { fieldHead, stringifyExactJSON } from "@lenj/apimachinery/schema";
 import { formatYAML } from "@lenj/apimachinery/yaml";
 import type { Steps } from "@lenj/base";
@@ -94,7 +94,8 @@ function encodeList({ call, answer }: ListRequest, result: ListResult, { encodin
   const { apiVersion } = transform;
   if (transform.as === "Table") {
     const options = { apiVersion, includeObject: includeObjectOf(exchange), nowMs: answer.nowMs() };
-    return asText(tableOf(declaration, [], metadata, options), (object) => tableRowOf(declaration, object, options));
+    const rows = states.length === 0 && declaration.table === defaultTable ? null : [];
+    return asText({ ...tableOf(declaration, [], metadata, options), rows }, (object) => tableRowOf(declaration, object, options));
   }
   const kind = { ...parseAPIVersion(apiVersion), kind: "PartialObjectMetadataList" };
   if (encoding !== "protobuf" || !codec.hasProtobuf(kind))

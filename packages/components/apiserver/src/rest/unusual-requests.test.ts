@@ -24,6 +24,9 @@ it("responds with an empty object to the dry run of a deletion that drops the la
   const { document } = await send("DELETE", `${apps}/deployments/a?propagationPolicy=Background&dryRun=All`);
   expect(document).toMatchObject({ kind: "Deployment", spec: { replicas: 0 } });
   expect(document).not.toHaveProperty("metadata.name");
+  const { resourceVersion } = (await send("GET", `${apps}/deployments/a`)).document["metadata"];
+  const options = { propagationPolicy: "Background", preconditions: { resourceVersion } };
+  expect((await send("DELETE", `${apps}/deployments/a`, options)).code).toBe(409);
 });
 
 it("looks for the object before it parses a patch", async () => {
@@ -67,4 +70,28 @@ it("limits the metadata of an attachment", async () => {
   await send("POST", url, { metadata, spec: { attacher: "a.example.com", nodeName: "n", source: { persistentVolumeName: "v" } } });
   const { document } = await send("merge", `${url}/a/status`, { status: { attachmentMetadata: { a: "x".repeat(256 * 1_024) } } });
   expect(document).toMatchObject({ details: { causes: [{ field: "status.attachmentMetadata", reason: "FieldValueTooLong" }] } });
+});
+
+it("has no pages in a list of one name", async () => {
+  const { document } = await send("POST", `${core}/configmaps`, { metadata });
+  await send("merge", `${core}/configmaps/a`, { data: { a: "1" } });
+  const query = `fieldSelector=metadata.name%3Da&limit=1&continue=x&resourceVersion=${document["metadata"]["resourceVersion"]}`;
+  expect((await send("GET", `${core}/configmaps?${query}`)).document).toMatchObject({ items: [{ data: { a: "1" } }] });
+});
+
+it("validates a policy that an apply to its status would create", async () => {
+  const policy = { apiVersion: "admissionregistration.k8s.io/v1", kind: "ValidatingAdmissionPolicy", metadata };
+  expect((await send("apply", `/apis/${policy.apiVersion}/validatingadmissionpolicies/a/status?fieldManager=m`, policy)).code).toBe(422);
+});
+
+it("shows a bookmark in a Table as the row of an empty object, and no Roles as null", async () => {
+  const headers = { accept: "application/json;as=Table;g=meta.k8s.io;v=v1" };
+  expect((await server.front.request("GET", "/apis/rbac.authorization.k8s.io/v1/roles", { headers })).document).toHaveProperty(
+    "rows",
+    null,
+  );
+  const watch = server.front.watch(`${core}/configmaps?watch=true&allowWatchBookmarks=true`, { headers });
+  await send("GET", `${core}/configmaps`);
+  await watch.stop();
+  expect(watch.events).toMatchObject([{ type: "BOOKMARK", object: { rows: [{ cells: ["", 0, "<unknown>"] }] } }]);
 });

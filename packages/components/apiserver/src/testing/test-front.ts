@@ -68,10 +68,10 @@ export class TestFront {
     };
   }
 
-  watch(url: string): TestWatch {
+  watch(url: string, request: TestRequest = {}): TestWatch {
     const received = new Received();
     const end = new AbortController();
-    const served = this.#rest.serve(exchangeOf("GET", url, {}, received, end.signal));
+    const served = this.#rest.serve(exchangeOf("GET", url, request, received, end.signal));
     return {
       get events() {
         const lines = Buffer.concat(received.chunks).toString("utf8").split("\n");

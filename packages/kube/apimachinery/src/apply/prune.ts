@@ -27,10 +27,14 @@ export function prune(merged: Typed, { owners, last, apiVersion, versions }: Pru
   if (whole === undefined) return merged;
   const had = withNamedFields(last.fields, whole.shape);
   const owned = addOwned(whole, remove(whole, had), { owners, last, versions });
-  const left = versions.convert(owned, last.apiVersion);
+  const left = versions.convert(
+    owned,
+    last.apiVersion,
+    `${failed}failed add back dangling items: failed to convert pruned object to last applied version: `,
+  );
   if (left === undefined) return merged;
   const gone = intersection(difference(allFields(whole), allFields(left)), had);
-  return versions.convert(remove(whole, gone), apiVersion) ?? merged;
+  return versions.convert(remove(whole, gone), apiVersion, failed) ?? merged;
 }
 
 /** The usual case: there is nothing to convert, and the configuration names all that it named before. */
@@ -48,12 +52,10 @@ function addOwned(whole: Typed, pruned: Typed, { owners, last, versions }: { own
   for (const { apiVersion, fields } of owners.values()) byVersion.set(apiVersion, union(byVersion.get(apiVersion) ?? leaf, fields));
   let result = pruned;
   for (const [apiVersion, fields] of byVersion) {
-    const all = versions.convert(
-      whole,
-      apiVersion,
-      `${failed}failed add back owned items: failed to convert merged object at version ${apiVersion}: `,
-    );
-    const left = versions.convert(result, apiVersion);
+    const context = (what: string): string =>
+      `${failed}failed add back owned items: failed to convert ${what} object at version ${apiVersion}: `;
+    const all = versions.convert(whole, apiVersion, context("merged"));
+    const left = versions.convert(result, apiVersion, context("pruned"));
     if (all === undefined || left === undefined) continue;
     const kept = union(allFields(left), withNamedFields(fields, all.shape));
     result = remove(all, difference(allFields(all), kept));

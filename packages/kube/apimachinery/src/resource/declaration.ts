@@ -61,6 +61,8 @@ export interface Subresource<T extends KubernetesObject = KubernetesObject> {
   readonly verbs: readonly Verb[];
   /** Present when the endpoint reads and writes the parent object (status, approval, finalize, resize, ephemeralcontainers). */
   readonly strategy?: UpdateStrategy<T> | undefined;
+  /** An apply creates the object, as it does on the resource itself. */
+  readonly createsOnApply?: boolean;
   /** Present on `scale`. */
   readonly scale?: ScalePaths<T> | undefined;
 }
@@ -131,6 +133,8 @@ export interface ResourceDeclaration<T extends KubernetesObject = KubernetesObje
   defaults(object: T): void;
   /** What an empty object shows beyond its schema, as in a bookmark: upstream holds these fields without a way to leave them out. */
   readonly blank?: KubernetesObject & { readonly spec?: object };
+  /** Upstream stores a new object without a default that every read adds. The first update is a write, even if it changes nothing. */
+  readonly isStoredWithoutDefaults?: boolean;
   /** Annotations that stand for fields which this version lacks. The metadata alone does not show them. */
   readonly fieldAnnotations?: readonly string[];
   /** A copy without what is stored but not shown, if the object has anything of that kind. */

@@ -62,5 +62,5 @@ export const defaultTable: TableDefinition = {
     nameColumn,
     { name: "Created At", type: "date", format: "", description: "Time at which the object was created.", priority: 0 },
   ],
-  row: (object: KubernetesObject) => [object.metadata?.name ?? "", object.metadata?.creationTimestamp ?? ""],
+  row: (object: KubernetesObject) => [object.metadata?.name ?? "", object.metadata?.creationTimestamp ?? "0001-01-01T00:00:00Z"],
 };

@@ -54,7 +54,7 @@ CompositePodGroup ....0 off
 ConcurrentWatchObjectDecode 00001 internal
 ConsistentListFromCache 1TTTT internal
 ConsistentListFromCacheSkipTimeoutFallback ....0 internal
-ConstrainedImpersonation ..011 on
+ConstrainedImpersonation ..011 api
 ContainerCheckpoint 11111 off
 ContainerRestartRules .0111 api
 ContainerStopSignals 00000 api

@@ -21,8 +21,18 @@ const opaqueKeys = new Set([
   "iat",
   "nbf",
 ]);
-/** Lists whose order depends on timing or on generated names. */
-const unorderedKeys = new Set(["endpoints", "addresses", "notReadyAddresses", "subsets", "taints", "reservedFor", "active", "warnings"]);
+/** Lists whose order depends on timing, on generated names or on the order of a Go map. */
+const unorderedKeys = new Set([
+  "causes",
+  "endpoints",
+  "addresses",
+  "notReadyAddresses",
+  "subsets",
+  "taints",
+  "reservedFor",
+  "active",
+  "warnings",
+]);
 
 /** OpenShift's build of Kubernetes adds a ConfigMap to each namespace, and projects it into each pod. */
 export const isOfDistribution = (text: string): boolean => text.includes("openshift-service-ca.crt");
@@ -70,8 +80,8 @@ export class Normalizer {
         // The position of a webhook depends on the configurations that other scenarios add.
         .replace(/(round_\d_index_)\d+/, "$1*")
         // Upstream visits fields and versions in the order of a Go map, and reports the first that fails.
-        .replace(/\.(unknown|metadata\.Name): field not declared in schema/, "*: field not declared in schema")
-        .replace(/(failed to convert merged object at version )[^:]+/, "$1*")
+        .replace(/(errors:\n +)?\.(unknown|metadata\.Name): field not declared in schema.*/s, "*: field not declared in schema")
+        .replace(/(failed to convert \w+ object at version )[^:]+/, "$1*")
         .replace(/selfType\d+/g, "selfType")
         .replace(/csi-[0-9a-f]{64}/, "csi-*")
         .replace(/X509SHA256=\w+/, "X509SHA256=*")

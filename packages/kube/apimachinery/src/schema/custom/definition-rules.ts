@@ -1,6 +1,6 @@
 // The rules of a definition must compile, and may not be able to cost too much.
 import type { CelType } from "@lenj/cel";
-import { type FieldError, forbidden, invalid } from "../../field/field-error.js";
+import { type FieldError, forbidden, internal, invalid } from "../../field/field-error.js";
 import type { FieldPath } from "../../field/path.js";
 import { compileRules } from "./cel-rules.js";
 import { cardinalityOf, celTypeOf } from "./cel-types.js";
@@ -8,9 +8,12 @@ import type { JSONSchemaProps, ValidationRule } from "./props.js";
 
 const ruleCostMax = 10_000_000;
 const definitionCostMax = 100_000_000;
+const untyped =
+  "internal error: failed to construct type information for x-kubernetes-validations rules: unable to convert structural schema to CEL declarations";
 
 export interface RuleContext {
-  readonly type: CelType;
+  /** Undefined for data that expressions cannot reach. */
+  readonly type: CelType | undefined;
   /** How many such values an object can have; undefined when the schema sets no bound. */
   readonly cardinality: number | undefined;
   /** The list from which on old values cannot be found again. */
@@ -28,7 +31,10 @@ interface Costs {
 }
 
 export function checkNodeRules(props: JSONSchemaProps, path: FieldPath, context: RuleContext & Costs): FieldError[] {
-  const { type, cardinality = cardinalityOf(type), uncorrelatedAt, costs, isUnchanged } = context;
+  const { type, uncorrelatedAt, costs, isUnchanged } = context;
+  if (type === undefined)
+    return props["x-kubernetes-validations"]?.length ? [internal(path.child("x-kubernetes-validations"), untyped)] : [];
+  const cardinality = context.cardinality ?? cardinalityOf(type);
   const errors: FieldError[] = [];
   const charge = (at: FieldPath, cost: number, what: string): void => {
     if (cost > ruleCostMax && !isUnchanged) errors.push(forbidden(at, costMessage(what, cost, ruleCostMax)));

@@ -134,19 +134,25 @@ class SchemaWalk {
 
 type Child = readonly [JSONSchemaProps, FieldPath, Context];
 
+const typeOf = (props: JSONSchemaProps, name = "selfType"): RuleContext["type"] =>
+  celTypeOf(props, name, props["x-kubernetes-embedded-resource"] === true);
+
 function childrenOf(props: JSONSchemaProps, path: FieldPath, { keywords, rules }: Context): Child[] {
   const isObject = keywords.isRoot === true || props["x-kubernetes-embedded-resource"] === true;
   const below: KeywordContext = { ...keywords, isRoot: false };
   const children: Child[] = [];
   const ruled = (type: RuleContext["type"] | undefined, count: number | undefined): RuleContext | undefined =>
-    rules &&
-    type && { ...rules, type, cardinality: count === undefined || rules.cardinality === undefined ? undefined : rules.cardinality * count };
+    rules && {
+      ...rules,
+      type,
+      cardinality: count === undefined || rules.cardinality === undefined ? undefined : rules.cardinality * count,
+    };
   const additional = additionalOf(props);
   if (additional !== undefined) {
     const noDefaults = keywords.isInsideMeta === true ? "inside additionalProperties applying to object metadata" : keywords.noDefaults;
     const context = {
       keywords: { ...below, ...(noDefaults !== undefined && { noDefaults }) },
-      rules: ruled(rules?.type.params[1], props.maxProperties),
+      rules: ruled(rules && (rules.type?.params[1] ?? typeOf(additional)), props.maxProperties),
     };
     children.push([additional, path.child("additionalProperties"), context]);
   }
@@ -154,8 +160,7 @@ function childrenOf(props: JSONSchemaProps, path: FieldPath, { keywords, rules }
     const isMeta = isObject && metaFields.has(name);
     const noDefaults = isMeta && keywords.isRoot === true ? `in top-level ${name}` : keywords.noDefaults;
     const own = { ...below, ...(isMeta && { isInsideMeta: true }), ...(noDefaults !== undefined && { noDefaults }) };
-    const type =
-      rules && (rules.type.fields?.get(escapeName(name) ?? "") ?? celTypeOf(child, name, child["x-kubernetes-embedded-resource"] === true));
+    const type = rules && (rules.type?.fields?.get(escapeName(name) ?? "") ?? typeOf(child, name));
     children.push([child, path.child("properties").key(name), { keywords: own, rules: ruled(type, 1) }]);
   }
   const plain: Context = { keywords: below, rules: undefined };
@@ -166,7 +171,7 @@ function childrenOf(props: JSONSchemaProps, path: FieldPath, { keywords, rules }
   if (items !== undefined) {
     // Only elements of list maps can be found again in the old object.
     const lost = props["x-kubernetes-list-type"] === "map" ? rules?.uncorrelatedAt : (rules?.uncorrelatedAt ?? path);
-    const context = ruled(rules?.type.params[0], props.maxItems);
+    const context = ruled(rules && (rules.type?.params[0] ?? typeOf(items)), props.maxItems);
     children.push([
       items,
       path.child("items"),

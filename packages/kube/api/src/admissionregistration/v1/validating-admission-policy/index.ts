@@ -37,7 +37,7 @@ export const validatingAdmissionPolicy = defineResource<admissionregistrationv1.
       validateUpdate: (object) => validateValidatingPolicy(object),
     }),
   ),
-  subresources: [statusSubresource(gvk, { keepMetadata: "all", validateUpdate: validateStatus })],
+  subresources: [{ ...statusSubresource(gvk, { keepMetadata: "all", validateUpdate: validateStatus }), createsOnApply: true }],
   table: defineTable<admissionregistrationv1.ValidatingAdmissionPolicy>([
     name,
     [column("Validations", { type: "integer" }), ({ spec }) => (spec?.validations ?? []).length],
