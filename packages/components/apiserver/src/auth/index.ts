@@ -7,7 +7,7 @@ import type { ConfigurationMetrics } from "../drivers/configuration-metrics.js";
 import type { Certificates } from "../drivers/files/certificates.js";
 import { readTextFile } from "../drivers/files/text-file.js";
 import { watchFile } from "../drivers/files/watched-file.js";
-import { fetchClaim, fetchIssuerKeys } from "../drivers/outbound/issuer-keys.js";
+import { discoverIssuer, fetchClaim, fetchIssuerKeys } from "../drivers/outbound/issuer-keys.js";
 import { WebhookClient } from "../drivers/outbound/webhook-client.js";
 import { readTarget } from "../drivers/outbound/webhook-target.js";
 import type { APIServerOptions } from "../options.js";
@@ -95,9 +95,11 @@ export async function createAuth(dependencies: AuthDependencies): Promise<AuthMo
   const configuration = readTextFile(options.authenticationConfig);
   let { rules, current } = readIssuers(configuration);
   const identities: Authenticator = { authenticate: (credentials, signal) => current.authenticate(credentials, signal) };
-  const reload = (text: string): void => {
+  const reload = async (text: string): Promise<void> => {
     const next = readIssuers(text);
     if (!equalJSON(next.rules.anonymous, rules.anonymous)) throw new Error("anonymous: Forbidden: changed from initial configuration file");
+    // A typo in a URL or a CA must not lock everybody out.
+    await Promise.all(next.rules.issuers.map((each) => discoverIssuer(each.issuer)));
     current = next.current;
     metrics.keepIssuers(next.rules.issuers.map((each) => each.issuer.url));
   };

@@ -73,6 +73,8 @@ export interface AuthorizerAttributes {
   readonly path: string;
   readonly fieldSelector?: string | undefined;
   readonly labelSelector?: string | undefined;
+  /** The parts of both selectors in the order of a review. Parsing a whole selector sorts them. */
+  readonly terms?: { readonly fieldSelector: readonly string[]; readonly labelSelector: readonly string[] };
 }
 
 export interface AuthorizationResult {

@@ -33,7 +33,7 @@ export function clusterAuthenticationHook(current: () => ClusterAuthentication):
   return {
     name: "start-cluster-authentication-info-controller",
     isOptional: true,
-    repeatMs: 10_000,
+    repeatMs: 1_000,
     run: async ({ reader, writer, signal }) => {
       const found = reader.get<ConfigMap>(configMaps, namespace, name);
       const data = mergedData(found?.data ?? {}, dataOf(current()));

@@ -87,8 +87,8 @@ function dataOf(attributes: AuthorizerAttributes): object {
             resource,
             subresource,
             name,
-            ...selector("fieldSelector", fieldRequirements(attributes.fieldSelector)),
-            ...selector("labelSelector", labelRequirements(attributes.labelSelector)),
+            ...selector("fieldSelector", fieldRequirements(attributes)),
+            ...selector("labelSelector", labelRequirements(attributes)),
           },
         }
       : { nonResourceAttributes: { path, verb } }),

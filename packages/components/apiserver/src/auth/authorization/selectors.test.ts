@@ -1,4 +1,4 @@
-import { reviewedSelectors } from "./selectors.js";
+import { fieldRequirements, reviewedSelectors } from "./selectors.js";
 
 const requirement = (key: string, operator: string, ...values: string[]): object => ({ key, operator, values });
 
@@ -29,6 +29,11 @@ describe("reviewedSelectors()", () => {
     ],
   ])("reads %s", (_what, attributes, texts, problems) => {
     const [fieldSelector, labelSelector] = Array.isArray(texts) ? texts : [];
-    expect(reviewedSelectors(attributes as never)).toEqual({ selectors: { fieldSelector, labelSelector }, problems });
+    expect(reviewedSelectors(attributes as never)).toMatchObject({ selectors: { fieldSelector, labelSelector }, problems });
+  });
+
+  it("keeps the order of requirements for a webhook", () => {
+    const requirements = [requirement("z", "In", "1"), requirement("a", "NotIn", "2")];
+    expect(fieldRequirements(reviewedSelectors({ fieldSelector: { requirements } } as never).selectors)).toEqual(requirements);
   });
 });

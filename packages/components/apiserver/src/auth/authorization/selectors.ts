@@ -14,6 +14,7 @@ import {
 } from "@lenj/apimachinery";
 import { attempt } from "@lenj/base";
 import type { authorizationv1 } from "@lenj/proto/k8s";
+import type { AuthorizerAttributes } from "../ports.js";
 
 export interface SelectorRequirement {
   readonly key: string;
@@ -21,10 +22,7 @@ export interface SelectorRequirement {
   readonly values?: readonly string[];
 }
 
-export interface RequestSelectors {
-  readonly fieldSelector?: string | undefined;
-  readonly labelSelector?: string | undefined;
-}
+export type RequestSelectors = Pick<AuthorizerAttributes, "fieldSelector" | "labelSelector" | "terms">;
 
 const wordOf: Readonly<Partial<Record<RequirementOperator, string>>> = {
   in: "In",
@@ -37,14 +35,14 @@ const wordOf: Readonly<Partial<Record<RequirementOperator, string>>> = {
 };
 const operatorOf: Readonly<Record<string, RequirementOperator>> = { In: "in", NotIn: "notin", Exists: "exists", DoesNotExist: "!" };
 
-export function fieldRequirements(text: string | undefined): SelectorRequirement[] {
-  const terms = readable(() => parseFieldSelector(text ?? "")) ?? [];
+export function fieldRequirements({ fieldSelector = "", terms: given }: RequestSelectors): SelectorRequirement[] {
+  const terms = (given?.fieldSelector ?? [fieldSelector]).flatMap((text) => readable(() => parseFieldSelector(text)) ?? []);
   return terms.map(({ field, operator, value }) => ({ key: field, operator: operator === "=" ? "In" : "NotIn", values: [value] }));
 }
 
-export function labelRequirements(text: string | undefined): SelectorRequirement[] {
-  const selector = readable(() => parseLabelSelector(text ?? ""));
-  return (selector?.requirements ?? []).flatMap(({ key, operator, values }) => {
+export function labelRequirements({ labelSelector = "", terms }: RequestSelectors): SelectorRequirement[] {
+  const all = (terms?.labelSelector ?? [labelSelector]).flatMap((text) => readable(() => parseLabelSelector(text))?.requirements ?? []);
+  return all.flatMap(({ key, operator, values }) => {
     const word = wordOf[operator];
     return word === undefined ? [] : [{ key, operator: word, ...(values.length > 0 && { values }) }];
   });
@@ -61,21 +59,20 @@ export function reviewedSelectors(attributes: Pick<authorizationv1.ResourceAttri
     name: string,
     selector: authorizationv1.FieldSelectorAttributes | undefined,
     parts: { readonly ofText: (text: string) => string; readonly ofRequirement: (one: SelectorRequirement) => string },
-  ): string | undefined => {
+  ): string[] => {
     const { rawSelector: text, requirements = [] } = selector ?? {};
     const given = text ? [() => parts.ofText(text)] : requirements.map((one) => () => parts.ofRequirement(one as SelectorRequirement));
     const terms = given.map((read) => readable(read)).filter((term) => term !== undefined);
     if (terms.length < given.length)
       problems.push(`spec.resourceAttributes.${name} ${terms.length > 0 ? "partially ignored" : "ignored"} due to parse error`);
-    return terms.length === 0 ? undefined : terms.join(",");
+    return terms;
   };
-  return {
-    selectors: {
-      fieldSelector: read("fieldSelector", fields, { ofText: checkedFields, ofRequirement: fieldTerm }),
-      labelSelector: read("labelSelector", labels, { ofText: (text) => parseLabelSelector(text).toString(), ofRequirement: labelTerm }),
-    },
-    problems,
+  const terms = {
+    fieldSelector: read("fieldSelector", fields, { ofText: checkedFields, ofRequirement: fieldTerm }),
+    labelSelector: read("labelSelector", labels, { ofText: (text) => parseLabelSelector(text).toString(), ofRequirement: labelTerm }),
   };
+  const [fieldSelector, labelSelector] = [terms.fieldSelector.join() || undefined, terms.labelSelector.join() || undefined];
+  return { selectors: { fieldSelector, labelSelector, terms }, problems };
 }
 
 function checkedFields(text: string): string {

@@ -48,7 +48,7 @@ export function compileClaims({
   const userRules = userValidationRules.map((rule) => ({ ...rule, check: evaluator(rule.expression, ofUser, "user") }));
   return (claims) => {
     const name = readName(claims);
-    if (typeof name !== "string" || name === "") throw new Error("oidc: the username must be a non-empty string");
+    if (typeof name !== "string" || (name === "" && username.expression)) throw new Error("oidc: the username must be a non-empty string");
     for (const { claim, requiredValue, check, expression, message } of claimRules) {
       if (check !== undefined && check(claims) !== true)
         throw new Error(`oidc: validation expression '${expression}' failed: ${message ?? ""}`);

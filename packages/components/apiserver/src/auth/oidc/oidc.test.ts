@@ -2,6 +2,7 @@ import { ManualClock } from "@lenj/base/testing";
 import { exportJWK, generateKeyPair, type JSONWebKeySet, SignJWT } from "jose";
 import type { AuthenticationResult } from "../ports.js";
 import { oidcAuthenticator } from "./authenticator.js";
+import { compileClaims } from "./claims.js";
 import { issuerOfFlags, type JWTIssuer, parseAuthenticationConfiguration } from "./configuration.js";
 import type { FetchClaim } from "./distributed-claim.js";
 import type { FetchKeys } from "./verifier.js";
@@ -60,6 +61,13 @@ it.each<[object, object, string]>([
   expect(() => parseAuthenticationConfiguration(JSON.stringify({ kind: "AuthenticationConfiguration", jwt }), ["https://own"])).toThrow(
     why,
   );
+});
+
+it("takes an empty user name from a claim, but not from an expression", () => {
+  const userOf = (username: object): unknown =>
+    compileClaims({ issuer: { url: "", audiences: [] }, claimMappings: { username } })({ sub: "" });
+  expect(userOf({ claim: "sub" })).toMatchObject({ username: "" });
+  expect(() => userOf({ expression: "claims.sub" })).toThrow("non-empty");
 });
 
 describe("identity tokens", () => {

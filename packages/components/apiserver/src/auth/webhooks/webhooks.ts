@@ -129,8 +129,8 @@ function specOf(attributes: AuthorizerAttributes, version: ReviewWebhook["versio
   const { user, verb, isResourceRequest, apiGroup, apiVersion, resource, subresource, namespace, name, path } = attributes;
   const given = (fields: Readonly<Record<string, string>>): object =>
     Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== ""));
-  const fields = fieldRequirements(attributes.fieldSelector);
-  const labels = labelRequirements(attributes.labelSelector);
+  const fields = fieldRequirements(attributes);
+  const labels = labelRequirements(attributes);
   return {
     ...(isResourceRequest
       ? {

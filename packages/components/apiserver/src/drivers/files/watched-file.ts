@@ -4,24 +4,31 @@ import { attempt, type Logger } from "@lenj/base";
 import type { ReportLoad } from "../configuration-metrics.js";
 import { readTextFile } from "./text-file.js";
 
-export const checkEveryMs = 2_000;
+export const checkEveryMs = 1_000;
+const retryMs = 60_000;
 
-/** Calls `apply` with the file's text each time it changed. What cannot be read or applied is told, and the former stays in force. */
+/** Calls `apply` with the file's text each time it changed. What cannot be read or applied is logged and tried again later, and the former stays in force. */
 export function watchFile(file: string, apply: (text: string) => unknown, logger: Logger, report?: ReportLoad): () => void {
   let seen = fingerprint(file);
+  let retryAtMs = Number.POSITIVE_INFINITY;
+  let isApplying = false;
   const timer = setInterval(async () => {
     const now = fingerprint(file);
-    if (now === seen) return;
+    if (isApplying || (now === seen && performance.now() < retryAtMs)) return;
     seen = now;
+    isApplying = true;
     try {
       const text = readTextFile(file) ?? "";
       await apply(text);
+      retryAtMs = Number.POSITIVE_INFINITY;
       report?.(text);
       logger.info("Reloaded the configuration", { file });
     } catch (error) {
+      retryAtMs = performance.now() + retryMs;
       report?.(undefined);
       logger.error("Cannot use the changed configuration, keeping the previous one", { file, error });
     }
+    isApplying = false;
   }, checkEveryMs);
   timer.unref();
   return () => clearInterval(timer);

@@ -9,11 +9,15 @@ import type { FetchKeys } from "../../auth/oidc/verifier.js";
 const timeoutMs = 10_000;
 const answerBytesMax = 1_048_576;
 
+type Issuer = Parameters<FetchKeys>[0];
+
 /** `report` is given the text of the key set, or undefined if that cannot be fetched. */
-export async function fetchIssuerKeys(
-  { url, discoveryURL, certificateAuthority }: Parameters<FetchKeys>[0],
-  report?: (keys: string | undefined) => void,
-): ReturnType<FetchKeys> {
+export async function fetchIssuerKeys(issuer: Issuer, report?: (keys: string | undefined) => void): ReturnType<FetchKeys> {
+  return (await getJSON(await discoverIssuer(issuer), issuer.certificateAuthority, report)) as Awaited<ReturnType<FetchKeys>>;
+}
+
+/** The URL of its keys. */
+export async function discoverIssuer({ url, discoveryURL, certificateAuthority }: Issuer): Promise<string> {
   const where = discoveryURL ?? `${url.replace(/\/$/, "")}/.well-known/openid-configuration`;
   const { issuer, jwks_uri: keys } = (await getJSON(where, certificateAuthority)) as { issuer?: string; jwks_uri?: string };
   if (issuer !== url)
@@ -21,7 +25,7 @@ export async function fetchIssuerKeys(
       `issuer did not match the issuer returned by provider, expected ${JSON.stringify(url)} got ${JSON.stringify(issuer ?? "")}`,
     );
   if (keys === undefined) throw new Error(`${where} names no jwks_uri`);
-  return (await getJSON(keys, certificateAuthority, report)) as Awaited<ReturnType<FetchKeys>>;
+  return keys;
 }
 
 export const fetchClaim: FetchClaim = async (endpoint, { accessToken, certificateAuthority }) => {
