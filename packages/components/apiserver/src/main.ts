@@ -20,7 +20,12 @@ import { readAdmissionConfiguration } from "./drivers/files/open-admission.js";
 import { openAudit } from "./drivers/files/open-audit.js";
 import { componentChecks } from "./drivers/outbound/component-checks.js";
 import { WebhookClient } from "./drivers/outbound/webhook-client.js";
-import { countCertificateDurations, createWebhookMetrics, registerProcessMetrics } from "./drivers/server-metrics.js";
+import {
+  countCertificateDurations,
+  createPodSecurityMetrics,
+  createWebhookMetrics,
+  registerProcessMetrics,
+} from "./drivers/server-metrics.js";
 import { compactionRecord } from "./drivers/store/compaction-record.js";
 import { runCompactor } from "./drivers/store/compactor.js";
 import { openStorage } from "./drivers/store/open-storage.js";
@@ -91,6 +96,7 @@ async function start(options: APIServerOptions, context: ComponentContext): Prom
         emulation,
         enabled: options.enableAdmissionPlugins,
         disabled: options.disableAdmissionPlugins,
+        onPodSecurity: createPodSecurityMetrics(context.metrics),
         onWebhookCall: createWebhookMetrics(context.metrics),
         deniesPrivileged: !options.allowPrivileged,
         tolerationSeconds: {

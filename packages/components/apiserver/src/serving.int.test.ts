@@ -136,9 +136,12 @@ it("shows its flags and its status", async () => {
   expect((await cluster.fetch("/statusz", { headers: { accept: "application/json" } })).code).toBe(406);
 });
 
-it("counts reloads of its configuration", async () => {
+it("refuses a reloaded configuration whose issuer does not respond, and counts reloads", async () => {
   const hasCounted = (status: string) => async () => new RegExp(`authentication_config_.*_total.*"${status}"} 1\n`).test(await metrics());
-  await writeFile(`${cluster.folder}/authentication.yaml`, `${noIssuers}typo: 1\n`);
+  // It responds with a certificate of an unknown CA.
+  const issuer = { url: `https://127.0.0.1:${cluster.ports.rest}`, audiences: ["a"] };
+  const jwt = JSON.stringify([{ issuer, claimMappings: { username: { claim: "sub", prefix: "" } } }]);
+  await writeFile(`${cluster.folder}/authentication.yaml`, noIssuers.replace("[]", jwt));
   await until(hasCounted("failure"), "the failure is counted");
   await writeFile(`${cluster.folder}/authentication.yaml`, noIssuers);
   await until(hasCounted("success"), "the success is counted");
@@ -158,6 +161,15 @@ it("reports its store, deprecated APIs and failing webhooks", async () => {
   expect(lines).toMatch(
     /^apiserver_admission_webhook_rejection_count\{error_type="calling_webhook_error",name="w.example.com".*"503".*\} 1$/m,
   );
+});
+
+it("counts the decisions of PodSecurity", async () => {
+  const labels = { "pod-security.kubernetes.io/enforce": "restricted", "pod-security.kubernetes.io/enforce-version": "v1.99" };
+  await create("/api/v1/namespaces", { metadata: { name: "strict", labels } });
+  expect(
+    await create("/api/v1/namespaces/strict/pods", { metadata: { name: "p" }, spec: { containers: [{ name: "c", image: "i" }] } }),
+  ).toBe(403);
+  expect(await metrics()).toMatch(/^pod_security_evaluations_total\{decision="deny",mode="enforce",.*"restricted",.*"future".*\} 1$/m);
 });
 
 it("lets the role system:public-info-viewer decide about health checks", async () => {

@@ -6,6 +6,7 @@ import type { HealthChecks } from "@lenj/component-base";
 import type { Emulation } from "@lenj/component-base/emulation";
 import type { ApiFaultSet } from "@lenj/faults";
 import type { Registry } from "prom-client";
+import type { PodSecurityObserver } from "./admission/pod-security/plugin.js";
 import type { AdmissionDependencies, AdmissionPlugin, PluginRules } from "./admission/ports.js";
 import type { WebhookObserver } from "./admission/webhooks/webhooks.js";
 import type { Auditor } from "./audit/auditor.js";
@@ -49,6 +50,7 @@ export interface APIServerSettings {
   readonly createAuth: (tools: { readonly reader: CacheReader }) => Promise<AuthModule>;
   readonly admission: PluginRules &
     WebhookObserver &
+    PodSecurityObserver &
     Pick<AdmissionDependencies, "enabled" | "disabled" | "deniesPrivileged" | "tolerationSeconds"> & {
       /** In place of the built-in ones. */
       readonly plugins?: readonly AdmissionPlugin[];

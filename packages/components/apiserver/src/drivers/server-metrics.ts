@@ -1,10 +1,11 @@
-// Metrics that only a server process has: of its files and its store, of admission webhooks and of issued certificates. Names and labels are upstream's.
+// Metrics that only a server process has: of its files and its store, of admission and of issued certificates. Names and labels are upstream's.
 import { X509Certificate } from "node:crypto";
 import { existsSync, readdirSync } from "node:fs";
-import { attempt } from "@lenj/base";
+import { attempt, emulatedRelease } from "@lenj/base";
 import type { EtcdClient } from "@lenj/etcd-client";
 import type { certificatesv1 } from "@lenj/proto/k8s";
 import { Counter, Gauge, Histogram, type Registry } from "prom-client";
+import type { PodSecurityObserver } from "../admission/pod-security/plugin.js";
 import type { WebhookCall } from "../admission/webhooks/webhooks.js";
 import type { ObjectReader } from "../auth/ports.js";
 
@@ -62,6 +63,28 @@ export function createWebhookMetrics(registry: Registry): (call: WebhookCall) =>
     if (result === "ignored") failedOpen.inc({ name, type });
     const errorType = result === "denied" ? "no_error" : "calling_webhook_error";
     if (isRejected) rejections.inc({ error_type: errorType, name, operation, rejection_code: Math.min(code, 600), type });
+  };
+}
+
+export function createPodSecurityMetrics(registry: Registry): NonNullable<PodSecurityObserver["onPodSecurity"]> {
+  const count = (what: string, ...labels: string[]): Counter => {
+    const labelNames = [...labels, "request_operation", "resource", "subresource"];
+    return new Counter({ name: `pod_security_${what}_total`, help: `Number of PodSecurity ${what}.`, labelNames, registers: [registry] });
+  };
+  const [evaluations, exemptions] = [count("evaluations", "decision", "mode", "policy_level", "policy_version"), count("exemptions")];
+  exemptions.inc({ request_operation: "create", resource: "pod", subresource: "" }, 0);
+  return ({ operation, resource, subresource }, result) => {
+    const about = {
+      request_operation: operation.toLowerCase(),
+      resource: resource.resource === "pods" ? "pod" : "controller",
+      subresource,
+    };
+    if (result === undefined) return exemptions.inc(about);
+    const { level, version } = result.standard;
+    // A label of a namespace can name any version.
+    const isFuture = Number(version.split(".")[1]) > Number(emulatedRelease().split(".")[1]);
+    const shown = level === "privileged" ? "latest" : isFuture ? "future" : version;
+    evaluations.inc({ decision: result.decision, mode: result.mode, policy_level: level, policy_version: shown, ...about });
   };
 }
 

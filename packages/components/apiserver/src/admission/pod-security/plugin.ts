@@ -39,7 +39,22 @@ const makersOfPods = new Set([
 
 const nobody: PodSecurityConfiguration["exemptions"] = { usernames: new Set(), namespaces: new Set(), runtimeClasses: new Set() };
 
-export function podSecurity({ reader, podSecurity: configuration }: AdmissionDependencies): AdmissionPlugin {
+export interface PodSecurityObserver {
+  /** Without a result, the write was exempt. */
+  readonly onPodSecurity?: (write: AdmissionAttributes, result?: Evaluation) => void;
+}
+
+interface Evaluation {
+  readonly decision: "allow" | "deny";
+  readonly mode: keyof PodPolicy;
+  readonly standard: Standard;
+}
+
+export function podSecurity({
+  reader,
+  podSecurity: configuration,
+  onPodSecurity,
+}: AdmissionDependencies & PodSecurityObserver): AdmissionPlugin {
   const { defaults = openPolicy, exemptions = nobody } = configuration ?? {};
   const isExempt = (write: AdmissionAttributes, spec: corev1.PodSpec | undefined): boolean => {
     const { namespaces: exempted, usernames, runtimeClasses } = exemptions;
@@ -50,8 +65,10 @@ export function podSecurity({ reader, podSecurity: configuration }: AdmissionDep
         : runtimeClasses.has(spec?.runtimeClassName ?? "")
           ? "runtimeClass"
           : undefined;
-    if (by !== undefined) write.addAuditAnnotation(`${labelPrefix}exempt`, by);
-    return by !== undefined;
+    if (by === undefined) return false;
+    write.addAuditAnnotation(`${labelPrefix}exempt`, by);
+    onPodSecurity?.(write);
+    return true;
   };
   const namespaceOf = async ({ namespace, signal }: AdmissionAttributes): Promise<Namespace> => {
     const found =
@@ -65,6 +82,7 @@ export function podSecurity({ reader, podSecurity: configuration }: AdmissionDep
     handles: (operation) => operation === "CREATE" || operation === "UPDATE",
     validate: async (write) => {
       const { resource, subresource, object } = write;
+      const count = (result: Evaluation): void => onPodSecurity?.(write, result);
       const of = `${resource.group}/${resource.resource}`;
       if (of === "/namespaces" && subresource === "")
         checkNamespace(write, defaults, () => (exemptions.namespaces.has(write.name) ? [] : reader.list<Pod>(pods, write.name)));
@@ -75,12 +93,14 @@ export function podSecurity({ reader, podSecurity: configuration }: AdmissionDep
         const namespace = isJudged ? await namespaceOf(write) : reader.get<Namespace>(namespaces, undefined, write.namespace);
         const policy = policyIn(write, namespace ?? {}, defaults);
         const isOpen = [policy.enforce, policy.audit, policy.warn].every(({ level }) => level === "privileged");
-        if (isOpen) write.addAuditAnnotation(`${labelPrefix}enforce-policy`, "privileged:latest");
-        else if (isJudged) judge(write, policy, factsOf(pod), true);
+        if (isOpen) {
+          write.addAuditAnnotation(`${labelPrefix}enforce-policy`, "privileged:latest");
+          count({ decision: "allow", mode: "enforce", standard: policy.enforce });
+        } else if (isJudged) judge(write, policy, factsOf(pod), true, count);
       } else if (makersOfPods.has(of) && subresource === "") {
         const template = templateOf(object as KubeObject);
         if (template === undefined || isExempt(write, template.spec)) return;
-        judge(write, policyIn(write, await namespaceOf(write), defaults), factsOf(template), false);
+        judge(write, policyIn(write, await namespaceOf(write), defaults), factsOf(template), false, count);
       }
     },
   };
@@ -93,25 +113,35 @@ function policyIn(write: AdmissionAttributes, { metadata }: Namespace, defaults:
   return policy;
 }
 
-function judge(write: AdmissionAttributes, { enforce, audit, warn }: PodPolicy, pod: PodFacts, isEnforced: boolean): void {
+function judge(
+  write: AdmissionAttributes,
+  policy: PodPolicy,
+  pod: PodFacts,
+  isEnforced: boolean,
+  count: (result: Evaluation) => void,
+): void {
+  const { enforce, audit, warn } = policy;
   const found = new Map<string, Finding | undefined>();
-  const find = (standard: Standard): Finding | undefined => {
+  const find = (mode: keyof PodPolicy): Finding | undefined => {
+    const standard = policy[mode];
     const key = formatStandard(standard);
     if (!found.has(key)) found.set(key, findViolations(standard, pod));
-    return found.get(key);
+    const finding = found.get(key);
+    if (finding !== undefined || mode === "enforce") count({ decision: finding ? "deny" : "allow", mode, standard });
+    return finding;
   };
   if (isEnforced) write.addAuditAnnotation(`${labelPrefix}enforce-policy`, formatStandard(enforce));
-  const audited = find(audit);
+  const audited = find("audit");
   if (audited !== undefined)
     write.addAuditAnnotation(`${labelPrefix}audit-violations`, `would violate PodSecurity "${formatStandard(audit)}": ${audited.details}`);
-  const refused = isEnforced ? find(enforce) : undefined;
+  const refused = isEnforced ? find("enforce") : undefined;
   if (refused !== undefined)
     throw newForbidden(
       write.resource,
       write.name || (write.object?.metadata?.name ?? ""),
       `violates PodSecurity "${formatStandard(enforce)}": ${refused.details}`,
     );
-  const warned = find(warn);
+  const warned = find("warn");
   if (warned !== undefined) write.addWarning(`would violate PodSecurity "${formatStandard(warn)}": ${warned.details}`);
 }
 
