@@ -111,3 +111,15 @@ it("an IPAddress is named by an address of either family, in its one canonical f
   expect(await create("::ffff:10.0.0.1")).toContain("must not be an IPv4-mapped IPv6 address");
   expect(await create("web")).toContain("must be a valid IP address");
 });
+
+it("stores a new claim without its phase, so only the first empty patch is a write", async () => {
+  const path = "/api/v1/namespaces/default/persistentvolumeclaims";
+  const body = { metadata: { name: "c" }, spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } } };
+  const versionOf = async (...request: Parameters<TestFront["request"]>): Promise<string> =>
+    ((await front.request(...request)).document as { metadata: { resourceVersion: string } }).metadata.resourceVersion;
+  const patch = (): Promise<string> =>
+    versionOf("PATCH", `${path}/c`, { body: {}, headers: { "content-type": "application/merge-patch+json" } });
+  const [created, first, second] = [await versionOf("POST", path, { body }), await patch(), await patch()];
+  expect(first).not.toBe(created);
+  expect(second).toBe(first);
+});

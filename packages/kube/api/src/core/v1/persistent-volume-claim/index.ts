@@ -14,6 +14,7 @@ export const persistentVolumeClaim = defineResource<corev1.PersistentVolumeClaim
   scope: "Namespaced",
   storageVersionHash: "QWTyNDq0dC4=",
   defaults: setClaimDefaults,
+  isStoredWithoutDefaults: true,
   // A claim that was stored before dataSourceRef existed.
   decorate: ({ spec, ...claim }) =>
     spec?.dataSource && !spec.dataSourceRef ? { ...claim, spec: { ...spec, dataSourceRef: spec.dataSource } } : undefined,
