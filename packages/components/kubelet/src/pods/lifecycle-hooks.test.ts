@@ -26,9 +26,9 @@ describe("runHook()", () => {
   });
 
   it("runs a command, and says how it failed", async () => {
-    const cri = { execSync: async () => ({ exitCode: 3, stdout: Buffer.from("too "), stderr: Buffer.from("early") }) };
+    const cri = { execSync: async () => ({ exitCode: 3, stdout: Buffer.from("\x1b[1mtoo "), stderr: Buffer.from("early") }) };
     await expect(runHook({ ...ports, cri } as never, { exec: { command: ["drain", "all"] } }, input)).rejects.toThrow(
-      `Exec lifecycle hook ([drain all]) for Container "app" in Pod "web_shop(u1)" failed - error: command 'drain all' exited with 3: early, message: "too early"`,
+      `Exec lifecycle hook ([drain all]) for Container "app" in Pod "web_shop(u1)" failed - error: command 'drain all' exited with 3: early, message: "\\x1b[1mtoo early"`,
     );
   });
 

@@ -1,4 +1,5 @@
 // postStart and preStop hooks. Upstream: pkg/kubelet/lifecycle/handlers.go.
+import { quote } from "@lenj/apimachinery";
 import { delay, emulatedRelease } from "@lenj/base";
 import { concatBytes, decodeUTF8 } from "@lenj/base/bytes";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -40,8 +41,7 @@ const describeFailure = (subject: string, { pod, container }: HookInput, why: st
 
 async function runCommand({ cri }: HookPorts, command: readonly string[], input: HookInput): Promise<void> {
   const line = command.join(" ");
-  const describe = (why: string, output: string): string =>
-    `Exec ${describeFailure(`[${line}]`, input, why)}, message: ${JSON.stringify(output)}`;
+  const describe = (why: string, output: string): string => `Exec ${describeFailure(`[${line}]`, input, why)}, message: ${quote(output)}`;
   let response: CommandResult;
   try {
     response = await cri.execSync(input.containerID, command, input.timeoutMs / 1000, { signal: input.signal });

@@ -42,14 +42,14 @@ export function formatBadValue(value: unknown): string {
 
 /** A string in double quotes with the escapes of Go's %q. */
 export function quote(text: string): string {
-  let out = "";
-  for (const character of text) {
-    const escaped = escapes[character];
-    if (escaped !== undefined) out += escaped;
-    else if (character < " " || character === "\x7f") out += `\\x${character.charCodeAt(0).toString(16).padStart(2, "0")}`;
-    else out += character;
-  }
-  return `"${out}"`;
+  // Printable for Go are letters, marks, numbers, punctuation, symbols and the ASCII space.
+  return `"${text.replace(/["\\]|[^\p{L}\p{M}\p{N}\p{P}\p{S}\p{Cs} ]/gu, (character) => escapes[character] ?? escapeCode(character))}"`;
+}
+
+function escapeCode(character: string): string {
+  const code = character.codePointAt(0) ?? 0;
+  const [letter, digits] = code < 0x80 ? ["x", 2] : code < 0x10000 ? ["u", 4] : ["U", 8];
+  return `\\${letter}${code.toString(16).padStart(digits, "0")}`;
 }
 
 const escapes: Readonly<Record<string, string>> = {

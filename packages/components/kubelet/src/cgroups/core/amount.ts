@@ -49,5 +49,5 @@ export function formatBinary(bytes: number): string {
 // 0.1 * 1000 is 100.00000000000001: an excess that small is arithmetic, not amount.
 function roundUp(value: number): number {
   const rounded = Math.round(value);
-  return Math.abs(value - rounded) < 1e-6 * Math.max(1, Math.abs(value)) ? rounded : Math.ceil(value);
+  return Math.abs(value - rounded) <= Number.EPSILON * Math.abs(value) ? rounded : Math.ceil(value);
 }

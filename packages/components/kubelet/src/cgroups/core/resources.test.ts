@@ -24,6 +24,7 @@ describe("amounts", () => {
 
   it("rounds up, but not for the error of arithmetic", () => {
     expect([milliUnits("0.1"), milliUnits("100.5m"), wholeUnits("1500m"), wholeUnits(undefined)]).toEqual([100, 101, 2, 0]);
+    expect([wholeUnits("0.1Gi"), milliUnits("2.007"), milliUnits("1000.0001")]).toEqual([107_374_183, 2_007, 1_000_001]);
   });
 
   it("prints canonical forms", () => {

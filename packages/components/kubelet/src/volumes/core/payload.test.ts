@@ -52,6 +52,12 @@ describe("volumePayload", () => {
     expect(files({ downwardAPI: { items, defaultMode: 0o600 } })).toMatchObject({ labels: ['app="web"', "600"], cpu: ["2", "440"] });
   });
 
+  it("takes the node's limit, not the pod's, for one that a container lacks", () => {
+    const from = sources({ pod: pod({ containers: [container("app")], resources: { limits: { cpu: "1" } } }), allocatable: { cpu: "4" } });
+    const items = [{ path: "cpu", resourceFieldRef: { containerName: "app", resource: "limits.cpu" } }];
+    expect(files({ downwardAPI: { items } }, from)).toEqual({ cpu: ["4", "644"] });
+  });
+
   it.each<corev1.VolumeProjection>([
     { clusterTrustBundle: { name: "roots", path: "ca.crt" } },
     { podCertificate: { signerName: "example.com/s", keyType: "ED25519" } },

@@ -1,7 +1,6 @@
 // Files of configMap, secret, downwardAPI and projected volumes, as data. Upstream: pkg/volume/{configmap,secret,downwardapi,projected}.
 import type { corev1 } from "@lenj/proto/k8s";
-import { findPodContainer } from "../../pods/core/containers.js";
-import { type DownwardFacts, fieldRefText, resourceFieldText } from "../../pods/core/env/field-ref.js";
+import { type DownwardFacts, fieldRefText, referencedContainer, resourceFieldText } from "../../pods/core/env/field-ref.js";
 import { KubeletCoreError } from "../../pods/core/errors.js";
 
 export interface PayloadFile {
@@ -148,9 +147,9 @@ function addDownward(payload: Payload, items: readonly corev1.DownwardAPIVolumeF
     let text = "";
     if (item.fieldRef !== undefined) text = fieldRefText(item.fieldRef.fieldPath, sources);
     else if (item.resourceFieldRef !== undefined) {
-      const container = findPodContainer(sources.pod, item.resourceFieldRef.containerName ?? "")?.container;
-      if (container === undefined) throw new KubeletCoreError("CONFIG", `container ${item.resourceFieldRef.containerName ?? ""} not found`);
-      text = resourceFieldText(item.resourceFieldRef, container, sources);
+      const container = referencedContainer(sources.pod, item.resourceFieldRef.containerName ?? "");
+      // The pod's own limits count only for environment variables.
+      text = resourceFieldText(item.resourceFieldRef, container, [sources.allocatable]);
     }
     put(payload, item.path, { content: sources.encode(text), mode: item.mode ?? mode });
   }

@@ -86,6 +86,7 @@ describe("containerEnvironment", () => {
     [{ env: [{ name: "X", valueFrom: { configMapKeyRef: { name: "no", key: "k" } } }] }, 'configmap "no" not found'],
     [{ env: [{ name: "X", valueFrom: { configMapKeyRef: { name: "cm", key: "k" } } }] }, "couldn't find key k in ConfigMap shop/cm"],
     [{ env: [{ name: "X", valueFrom: { secretKeyRef: { name: "sec", key: "k" } } }] }, "couldn't find key k in Secret shop/sec"],
+    [{ env: [{ name: "X", valueFrom: { configMapKeyRef: { name: "cm", key: "toString" } } }] }, "couldn't find key toString"],
     [{ env: [{ name: "X", valueFrom: { fieldRef: { fieldPath: "spec.nope" } } }] }, "unsupported fieldPath: spec.nope"],
   ])("refuses %j", (more, message) => expect(() => environment(more)).toThrow(message));
 
@@ -131,7 +132,9 @@ describe("the downward API", () => {
     ["metadata.labels['app']", "web"],
     ["metadata.annotations['note']", 'a "b"'],
     ["metadata.annotations", 'note="a \\"b\\""'],
+    ["metadata.labels['constructor']", ""],
     ["spec.nodeName", "n1"],
+    ["spec.host", "n1"],
     ["spec.serviceAccountName", "robot"],
     ["status.podIP", "10.0.0.1"],
     ["status.podIPs", "10.0.0.1,fd00::1"],
@@ -146,22 +149,37 @@ describe("the downward API", () => {
     ["limits.memory", "1Mi", { limits: { memory: "100k" } }, "1"],
     ["limits.memory", undefined, {}, "1073741824"],
     ["requests.memory", "1Ki", { requests: { memory: "1Mi" } }, "1024"],
+    ["limits.memory", "1Gi", { limits: { memory: "1073741825" } }, "2"],
+    ["requests.memory", "1", { requests: { memory: "107374182400m" } }, "107374183"],
     ["requests.cpu", undefined, {}, "0"],
     ["requests.cpu", "0", { requests: { cpu: "1500m" } }, "2"],
   ])("%s by %s of %j is %s, rounded up", (resource, divisor, resources, text) => {
-    expect(resourceFieldText({ resource, divisor }, container("app", { resources }), sources())).toBe(text);
+    expect(resourceFieldText({ resource, divisor }, container("app", { resources }), [sources().allocatable])).toBe(text);
   });
+
+  const limit = (resource: string, containerName: string, from: EnvironmentSources): string | undefined => {
+    const env = [{ name: "X", valueFrom: { resourceFieldRef: { resource, containerName } } }];
+    return environment({ env, resources: { limits: { cpu: "0" } } }, from)["X"];
+  };
 
   it("takes the pod's limit, and then the node's, for one that a container lacks or has as 0", () => {
     const limited = sources({ pod: pod({ resources: { limits: { memory: "64" } } }) });
-    const app = container("app", { resources: { limits: { cpu: "0" } } });
-    expect(["limits.memory", "limits.cpu"].map((resource) => resourceFieldText({ resource }, app, limited))).toEqual(["64", "2"]);
+    expect(["limits.memory", "limits.cpu"].map((resource) => limit(resource, "", limited))).toEqual(["64", "2"]);
+  });
+
+  it("has no default limit for huge pages, or for an init container that is given by name", () => {
+    const spec = { containers: [container("app")], initContainers: [container("init")], ephemeralContainers: [container("debug")] };
+    const from = sources({ pod: pod(spec), allocatable: { cpu: "2", "hugepages-2Mi": "4Mi" } });
+    expect([limit("limits.cpu", "app", from), limit("limits.cpu", "init", from)]).toEqual(["2", "0"]);
+    expect(limit("limits.hugepages-2Mi", "", from)).toBe("0");
+    expect(() => limit("limits.cpu", "debug", from)).toThrow("container debug not found");
   });
 
   it.each([
     ["C:\\bin", '"C:\\\\bin"'],
     ["\b\x07\v\f\r\n\t", '"\\b\\a\\v\\f\\r\\n\\t"'],
     ["\x01\x7f\u0085\u2028", '"\\x01\\x7f\\u0085\\u2028"'],
+    ["a\u00a0b\u200bc\u{e0001}😀", '"a\\u00a0b\\u200bc\\U000e0001😀"'],
     ["grün ☃", '"grün ☃"'],
   ])("quotes %j as Go does", (value, text) => expect(formatMap({ k: value })).toBe(`k=${text}`));
 });

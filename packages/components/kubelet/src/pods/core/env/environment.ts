@@ -4,12 +4,11 @@
 // E2. A reference sees only what stands before it in env, plus envFrom and service variables.
 import { compareStrings } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
-import { findPodContainer } from "../containers.js";
 import { KubeletCoreError } from "../errors.js";
 import { podNamespace } from "../identity.js";
 import { envFileValue } from "./env-file.js";
 import { expand } from "./expand.js";
-import { type DownwardFacts, fieldRefText, resourceFieldText } from "./field-ref.js";
+import { type DownwardFacts, fieldRefText, ownValue, referencedContainer, resourceFieldText } from "./field-ref.js";
 
 /** Objects that env refers to, fetched before; a missing one is undefined. */
 export interface EnvironmentSources extends DownwardFacts {
@@ -81,17 +80,19 @@ function envFromEntries(from: corev1.EnvFromSource, sources: EnvironmentSources)
 function valueFrom(from: corev1.EnvVarSource, container: corev1.Container, sources: EnvironmentSources): string | undefined {
   if (from.fieldRef !== undefined) return fieldRefText(from.fieldRef.fieldPath, sources);
   if (from.resourceFieldRef !== undefined) {
+    const { pod, allocatable } = sources;
     const name = from.resourceFieldRef.containerName;
-    const target = name === undefined || name === "" ? container : findPodContainer(sources.pod, name)?.container;
-    if (target === undefined) throw new KubeletCoreError("CONFIG", `container ${name} not found`);
-    return resourceFieldText(from.resourceFieldRef, target, sources);
+    const target = name ? referencedContainer(pod, name) : container;
+    // An init container that is given by name has no default limits, even if it names itself.
+    const hasDefaults = !name || pod.spec?.containers.includes(target);
+    return resourceFieldText(from.resourceFieldRef, target, hasDefaults ? [pod.spec?.resources?.limits, allocatable] : []);
   }
   const namespace = podNamespace(sources.pod);
   if (from.configMapKeyRef !== undefined) {
     const { name = "", key, optional } = from.configMapKeyRef;
     const object = sources.configMap(name);
     if (object === undefined && optional !== true) throw new KubeletCoreError("CONFIG", `configmap ${JSON.stringify(name)} not found`);
-    const value = object?.data?.[key];
+    const value = ownValue(object?.data, key);
     if (value === undefined && optional !== true)
       throw new KubeletCoreError("CONFIG", `couldn't find key ${key} in ConfigMap ${namespace}/${name}`);
     return value;
@@ -100,7 +101,7 @@ function valueFrom(from: corev1.EnvVarSource, container: corev1.Container, sourc
     const { name = "", key, optional } = from.secretKeyRef;
     const object = sources.secret(name);
     if (object === undefined && optional !== true) throw new KubeletCoreError("CONFIG", `secret ${JSON.stringify(name)} not found`);
-    const value = object?.data?.[key];
+    const value = ownValue(object?.data, key);
     if (value === undefined && optional !== true)
       throw new KubeletCoreError("CONFIG", `couldn't find key ${key} in Secret ${namespace}/${name}`);
     return value === undefined ? undefined : sources.decodeBase64(value);

@@ -1,6 +1,7 @@
 // Downward API: fields of the pod and resources of its containers as text. Upstream: pkg/fieldpath, pkg/api/v1/resource.
+import { quote } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
-import { parseAmount } from "../../../cgroups/core/amount.js";
+import { milliUnits, wholeUnits } from "../../../cgroups/core/amount.js";
 import { KubeletCoreError } from "../errors.js";
 
 /** What the downward API exposes besides the Pod object. */
@@ -16,7 +17,7 @@ export interface DownwardFacts {
 export function fieldRefText(path: string, facts: DownwardFacts): string {
   const { metadata, spec } = facts.pod;
   const subscript = /^metadata\.(labels|annotations)\['(.*)'\]$/.exec(path);
-  if (subscript !== null) return (subscript[1] === "labels" ? metadata?.labels : metadata?.annotations)?.[subscript[2] ?? ""] ?? "";
+  if (subscript !== null) return ownValue(subscript[1] === "labels" ? metadata?.labels : metadata?.annotations, subscript[2] ?? "") ?? "";
   switch (path) {
     case "metadata.name":
       return metadata?.name ?? "";
@@ -28,6 +29,7 @@ export function fieldRefText(path: string, facts: DownwardFacts): string {
       return formatMap(metadata?.labels ?? {});
     case "metadata.annotations":
       return formatMap(metadata?.annotations ?? {});
+    case "spec.host":
     case "spec.nodeName":
       return spec?.nodeName ?? "";
     case "spec.serviceAccountName":
@@ -45,21 +47,33 @@ export function fieldRefText(path: string, facts: DownwardFacts): string {
   }
 }
 
-/** Text of a resourceFieldRef ("limits.cpu") of one container. Throws KubeletCoreError "CONFIG". */
-export function resourceFieldText(ref: corev1.ResourceFieldSelector, container: corev1.Container, facts: DownwardFacts): string {
-  const match = /^(limits|requests)\.(.+)$/.exec(ref.resource);
-  if (match === null) throw new KubeletCoreError("CONFIG", `unsupported container resource : ${ref.resource}`);
-  const name = match[2] as string;
-  const limits = container.resources?.limits ?? {};
-  const bounds = [limits[name], facts.pod.spec?.resources?.limits?.[name], facts.allocatable[name]];
-  const quantity =
-    match[1] === "limits"
-      ? bounds.find((bound) => (parseAmount(bound ?? 0) ?? 0) > 0)
-      : (container.resources?.requests?.[name] ?? limits[name]);
-  const value = quantity === undefined ? 0 : (parseAmount(quantity) ?? 0);
-  const divisor = ref.divisor === undefined || ref.divisor === "" || ref.divisor === "0" ? 1 : (parseAmount(ref.divisor) ?? 1);
-  // Thousandths keep the division of 250m by 1m exact.
-  return String(Math.ceil(Number(((Math.round(value * 1000) / Math.round(divisor * 1e6)) * 1000).toFixed(6))));
+/** The container that a resourceFieldRef names, which cannot be an ephemeral one. Throws KubeletCoreError "CONFIG". */
+export function referencedContainer({ spec }: corev1.Pod, name: string): corev1.Container {
+  const found = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])].find((container) => container.name === name);
+  if (found === undefined) throw new KubeletCoreError("CONFIG", `container ${name} not found`);
+  return found;
+}
+
+/**
+ * Text of a resourceFieldRef ("limits.cpu") of one container. The first of `defaults` that has a limit stands in for one that the
+ * container lacks, except for huge pages. Throws KubeletCoreError "CONFIG".
+ */
+export function resourceFieldText(
+  ref: corev1.ResourceFieldSelector,
+  { resources }: corev1.Container,
+  defaults: readonly (DownwardFacts["allocatable"] | undefined)[],
+): string {
+  const [, kind, name] = /^(limits|requests)\.(.+)$/.exec(ref.resource) ?? [];
+  if (name === undefined) throw new KubeletCoreError("CONFIG", `unsupported container resource : ${ref.resource}`);
+  const units = name === "cpu" ? milliUnits : wholeUnits;
+  const lists = kind === "requests" ? [resources?.requests] : [resources?.limits, ...(name.startsWith("hugepages-") ? [] : defaults)];
+  const amount = lists.map((list) => units(list?.[name])).find((value) => value > 0) ?? 0;
+  return String(Math.ceil(amount / (units(ref.divisor) || units(1))));
+}
+
+/** A key can be "constructor". */
+export function ownValue(map: Readonly<Record<string, string>> | undefined, key: string): string | undefined {
+  return map !== undefined && Object.hasOwn(map, key) ? map[key] : undefined;
 }
 
 /** One `key="value"` line per entry, sorted by key, values quoted as Go does. */
@@ -68,25 +82,4 @@ export function formatMap(map: Readonly<Record<string, string>>): string {
     .sort()
     .map((key) => `${key}=${quote(map[key] ?? "")}`)
     .join("\n");
-}
-
-const shortEscapes: Readonly<Record<string, string>> = {
-  "\x07": "\\a",
-  "\b": "\\b",
-  "\t": "\\t",
-  "\n": "\\n",
-  "\v": "\\v",
-  "\f": "\\f",
-  "\r": "\\r",
-  '"': '\\"',
-  "\\": "\\\\",
-};
-
-// Go's %q: letters of every script stay, control characters become escapes.
-function quote(text: string): string {
-  const escaped = text.replace(/["\\\p{Cc}\p{Zl}\p{Zp}]/gu, (letter) => {
-    const code = letter.charCodeAt(0);
-    return shortEscapes[letter] ?? (code < 0x80 ? `\\x${code.toString(16).padStart(2, "0")}` : `\\u${code.toString(16).padStart(4, "0")}`);
-  });
-  return `"${escaped}"`;
 }
