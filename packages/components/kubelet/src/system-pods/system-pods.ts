@@ -112,11 +112,11 @@ export class SystemPods {
   }
 
   async #sync(signal: AbortSignal): Promise<void> {
-    const { sync, mirrors, nodeName } = this.options;
+    const { sync, mirrors, nodeName, clock } = this.options;
     const pods = this.pods.map((pod) => claimOf(withMirrorStatus(pod, mirrors.of(pod)), isTerminating(pod)));
     const { manifests, states } = await sync({ pods }, signal);
     for (const manifest of manifests.filter((one) => !this.#entries.has(podUID(one)))) {
-      this.#entries.set(podUID(manifest), { pod: placeStaticPod(manifest, { nodeName, hash: podUID(manifest) }) });
+      this.#entries.set(podUID(manifest), { pod: placeStaticPod(manifest, { nodeName, hash: podUID(manifest), nowMs: clock.wallMs() }) });
       mirrors.wake();
       this.#wake();
     }

@@ -18,6 +18,7 @@ export const annotations = {
   podDeletionGracePeriod: "io.kubernetes.pod.deletionGracePeriod",
   podTerminationGracePeriod: "io.kubernetes.pod.terminationGracePeriod",
   configSource: "kubernetes.io/config.source",
+  configSeen: "kubernetes.io/config.seen",
   configHash: "kubernetes.io/config.hash",
   configMirror: "kubernetes.io/config.mirror",
 } as const;

@@ -26,7 +26,7 @@ describe("generations of a static pod", () => {
   const place = (hash: string, name = "db"): corev1.Pod =>
     placeStaticPod(
       { apiVersion: "v1", kind: "Pod", metadata: { name }, spec: { containers: [container("app")] } },
-      { file: "/m/db.yaml", nodeName: "n1", hash },
+      { file: "/m/db.yaml", nodeName: "n1", hash, nowMs: 0 },
     );
   const mirrorOf = (own: corev1.Pod, status: corev1.PodStatus): corev1.Pod => ({
     ...own,

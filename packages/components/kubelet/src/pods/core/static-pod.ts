@@ -3,14 +3,15 @@ import type { corev1 } from "@lenj/proto/k8s";
 import { podContainers } from "./containers.js";
 import { annotations, isStaticPod, podKey } from "./identity.js";
 import { isTerminalPhase } from "./phase.js";
+import { withSource } from "./pod-source.js";
 
 /** The pod of a manifest as this node runs it; `hash` names the content of the file. */
 export function placeStaticPod(
   pod: corev1.Pod,
-  where: { readonly file?: string; readonly nodeName: string; readonly hash: string },
+  where: { readonly file?: string; readonly nodeName: string; readonly hash: string; readonly nowMs: number },
 ): corev1.Pod {
   const { file, nodeName, hash } = where;
-  return {
+  const placed: corev1.Pod = {
     ...pod,
     metadata: {
       ...pod.metadata,
@@ -20,7 +21,6 @@ export function placeStaticPod(
       annotations: {
         ...pod.metadata?.annotations,
         [annotations.configHash]: hash,
-        [annotations.configSource]: "file",
         ...(file !== undefined && { "lenj.dev/manifest": file }),
       },
     },
@@ -33,6 +33,7 @@ export function placeStaticPod(
       automountServiceAccountToken: false,
     },
   };
+  return withSource(placed, "file", where.nowMs);
 }
 
 /** What of the API the pod refers to: it has to run before there is an api-server. Undefined: nothing. */

@@ -24,7 +24,7 @@ export async function readStaticPod(file: string, nodeName: string): Promise<cor
   const decoded = decode(schema, written).object as corev1.Pod;
   setPodDefaults(decoded);
   adoptAppArmorAnnotations(decoded);
-  const pod = placeStaticPod(decoded, { file, nodeName, hash });
+  const pod = placeStaticPod(decoded, { file, nodeName, hash, nowMs: Date.now() });
   const errors = validatePodAsStored(pod);
   if (errors.length > 0) throw new Error(`invalid pod: ${errors.map(formatFieldError).join(", ")}`);
   const reference = apiReference(pod);
