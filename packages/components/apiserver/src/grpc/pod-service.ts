@@ -15,6 +15,7 @@ import type {
 } from "@lenj/proto/lenj";
 import { type CommandStatus, carryCommand, commandProtocol, portForwardProtocol, SPDYSession } from "@lenj/streaming";
 import type { HandlerContext, ResourceRequest } from "../handlers/handler-context.js";
+import { RPCLogQuery } from "../proxy/log-options.js";
 import type { Pipeline } from "../request/pipeline.js";
 import { CallExchange } from "./call-exchange.js";
 import { type Addressing, CallServer, writeMessage } from "./calls.js";
@@ -144,7 +145,7 @@ function exitOf(status: CommandStatus | undefined): { code: number; message: str
 function logQuery(request: LogsRequest): URLSearchParams {
   const { container, follow, previous, timestamps, sinceTime, stream, tailLines, sinceSeconds, limitBytes } = request;
   const given = { container, follow, previous, timestamps, sinceTime, stream, tailLines, sinceSeconds, limitBytes };
-  const query = new URLSearchParams();
+  const query = new RPCLogQuery();
   for (const [name, value] of Object.entries(given))
     if (value !== undefined && value !== "" && value !== false) query.set(name, String(value));
   return query;

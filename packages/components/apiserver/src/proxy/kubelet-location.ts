@@ -26,21 +26,16 @@ export function kubeletOf(node: corev1.Node, preferredTypes: readonly string[]):
 export function chooseContainer(pod: corev1.Pod, wanted: string): string {
   const { spec, metadata } = pod;
   const name = metadata?.name ?? "";
-  const containers = (spec?.containers ?? []).map((container) => container.name ?? "");
-  const inits = (spec?.initContainers ?? []).map((container) => container.name ?? "");
-  const ephemeral = (spec?.ephemeralContainers ?? []).map((container) => container.name ?? "");
+  const containers = spec?.containers ?? [];
+  const names = [...(spec?.initContainers ?? []), ...containers, ...(spec?.ephemeralContainers ?? [])].map((container) => container.name);
   if (wanted !== "") {
-    if (![...containers, ...inits, ...ephemeral].includes(wanted)) throw newBadRequest(`container ${wanted} is not valid for pod ${name}`);
+    if (!names.includes(wanted)) throw newBadRequest(`container ${wanted} is not valid for pod ${name}`);
     return wanted;
   }
-  const [only] = containers;
+  const only = containers[0]?.name;
   if (only !== undefined && containers.length === 1) return only;
   if (only === undefined) throw newBadRequest(`a container name must be specified for pod ${name}`);
-  const others = [
-    ...(inits.length > 0 ? [` or one of the init containers: [${inits.join(" ")}]`] : []),
-    ...(ephemeral.length > 0 ? [` or one of the ephemeral containers: [${ephemeral.join(" ")}]`] : []),
-  ];
-  throw newBadRequest(`a container name must be specified for pod ${name}, choose one of: [${containers.join(" ")}]${others.join("")}`);
+  throw newBadRequest(`a container name must be specified for pod ${name}, choose one of: [${names.join(" ")}]`);
 }
 
 export function hostOf(pod: corev1.Pod): string {

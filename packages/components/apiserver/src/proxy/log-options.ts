@@ -1,6 +1,9 @@
 import { type FieldError, field, newInvalid } from "@lenj/apimachinery";
 import { parseInteger } from "../core/list-options.js";
 
+/** The options of the gRPC method Logs, which can select a stream. REST cannot, because the gate PodLogsQuerySplitStreams is off. */
+export class RPCLogQuery extends URLSearchParams {}
+
 /** Throws StatusError Invalid naming every wrong option of a log request. Source: pkg/apis/core/validation ValidatePodLogOptions. */
 export function validateLogOptions(query: URLSearchParams, podName: string): void {
   const errors: FieldError[] = [];
@@ -13,5 +16,6 @@ export function validateLogOptions(query: URLSearchParams, podName: string): voi
   if (query.get("sinceSeconds") && query.get("sinceTime"))
     errors.push(field.forbidden("", "at most one of `sinceTime` or `sinceSeconds` may be specified"));
   else positive("sinceSeconds", 1, "must be greater than 0");
+  if (query.has("stream") && !(query instanceof RPCLogQuery)) errors.push(field.forbidden("stream", "may not be specified"));
   if (errors.length > 0) throw newInvalid({ group: "", kind: "PodLogOptions" }, podName, errors);
 }

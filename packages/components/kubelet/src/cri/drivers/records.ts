@@ -64,7 +64,7 @@ async function terminationMessage(status: wire.ContainerStatus): Promise<string>
   const path = status.annotations[annotations.terminationMessagePath];
   const mount = status.mounts.find((candidate) => path !== undefined && candidate.containerPath === absolutePath(path));
   // The end says why the program gave up.
-  const own = mount === undefined ? "" : (await readEnd(mount.hostPath, maxTerminationMessageBytes)).bytes.toString("utf8");
+  const own = mount === undefined ? "" : await readEnd(mount.hostPath, maxTerminationMessageBytes);
   const fallback = status.annotations[annotations.terminationMessagePolicy] === "FallbackToLogsOnError" && status.exitCode !== 0;
   const isFromLog = own === "" && fallback && status.logPath !== "";
   const message = isFromLog ? await readLogTail(status.logPath, { lines: fallbackLines, bytes: fallbackBytes }) : own;

@@ -26,6 +26,12 @@ describe("chooseLogContainer", () => {
       false,
       { containerID: "r://1" },
     ],
+    [
+      "none after the runtime lost the last one",
+      { state: { waiting: { reason: "ContainerCreating" } }, lastState: { terminated: { reason: "ContainerStatusUnknown" } } },
+      false,
+      { problem: 'container "c" in pod "web" is terminated' },
+    ],
     ["none before the first", { state: { running: {} } }, true, { problem: 'previous terminated container "c" in pod "web" not found' }],
     [
       "none while it is created",

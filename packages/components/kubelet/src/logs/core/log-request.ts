@@ -52,7 +52,7 @@ export function chooseLogContainer(
   if (running !== undefined) return { containerID: found.containerID ?? "" };
   const ended = terminated?.containerID || last;
   if (ended !== "") return { containerID: ended };
-  if (terminated !== undefined) return { problem: `${subject} is terminated` };
+  if ((terminated ?? found.lastState?.terminated) !== undefined) return { problem: `${subject} is terminated` };
   if (waiting === undefined) return { problem: `${subject} is waiting to start - no logs yet` };
   if (waiting.reason === "ErrImagePull") return { problem: `${subject} is waiting to start: image can't be pulled` };
   if (waiting.reason === "ImagePullBackOff") return { problem: `${subject} is waiting to start: trying and failing to pull image` };

@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { eventually } from "@lenj/base/testing";
 import type { LogOptions } from "../core/log-line.js";
 import { readLog } from "./log-reader.js";
+import { readLogTail } from "./log-tail.js";
 
 const all: LogOptions = {
   follow: false,
@@ -44,6 +45,23 @@ it("reads all, the end, since a time and up to a size", async () => {
   expect(await read({ sinceMs: Date.parse("2026-01-01T00:00:03Z") })).toBe("three\n");
   expect(await read({ limitBytes: 5 })).toBe("one\nt");
   expect(await read({ timestamps: true, tailLines: 3 })).toBe("2026-01-01T00:00:02.000000000Z two\n2026-01-01T00:00:03.000000000Z three\n");
+});
+
+it.each([
+  ["2026-01-01T00:00:01.982Z", "2026-01-01T00:00:01.982000000Z"],
+  ["2026-01-01T00:00:01Z", "2026-01-01T00:00:01.000000000Z"],
+  ["2026-01-01T00:00:01.5+01:00", "2026-01-01T00:00:01.500000000+01:00"],
+])("prints the time %s with nine digits of fraction", async (written, printed) => {
+  writeFileSync(path, `${written} stdout F one\n`);
+  expect(await read({ timestamps: true })).toBe(`${printed} one\n`);
+});
+
+it("takes a termination message from the last lines, however long they are", async () => {
+  expect(await readLogTail(path, { lines: 80, bytes: 2_048 })).toBe("");
+  writeFileSync(path, line(1, "one") + line(2, "two") + line(3, "three"));
+  expect(await readLogTail(path, { lines: 2, bytes: 2_048 })).toBe("two\nthree\n");
+  appendFileSync(path, line(4, `${"x".repeat(16_000)}end`));
+  expect(await readLogTail(path, { lines: 80, bytes: 2_048 })).toBe(`${"x".repeat(2_044)}end\n`);
 });
 
 it.each([

@@ -92,7 +92,7 @@ class LineSelection {
       if (parsed === undefined) continue;
       if (stream !== "All" && parsed.stream !== stream.toLowerCase()) continue;
       if (sinceMs !== undefined && (parseTime(parsed.time) ?? sinceMs) < sinceMs) continue;
-      if (timestamps && this.#isNewLine) pieces.push(Buffer.from(`${parsed.time} `));
+      if (timestamps && this.#isNewLine) pieces.push(Buffer.from(`${withNineDigits(parsed.time)} `));
       pieces.push(parsed.text);
       if (!parsed.partial) pieces.push(Buffer.from("\n"));
       this.#isNewLine = !parsed.partial;
@@ -102,6 +102,11 @@ class LineSelection {
     this.#leftBytes -= kept.length;
     return kept;
   }
+}
+
+/** Clients cut the timestamp off by its fixed width, whatever precision the runtime wrote. */
+function withNineDigits(time: string): string {
+  return time.replace(/(T\d\d:\d\d:\d\d)\.?(\d*)/, (_, whole: string, fraction: string) => `${whole}.${fraction.padEnd(9, "0")}`);
 }
 
 /** Where the last `count` lines of the first `size` bytes begin. */
