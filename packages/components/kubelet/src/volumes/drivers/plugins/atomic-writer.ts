@@ -19,7 +19,6 @@ import {
   readFileSync,
   readlinkSync,
   renameSync,
-  rmdirSync,
   statSync,
   symlinkSync,
   unlinkSync,
@@ -112,10 +111,8 @@ function updateVisibleLinks(directory: string, payload: Payload): void {
   const wanted = new Set([...payload.keys()].map((path) => path.split("/")[0] as string));
   for (const name of wanted) {
     const link = join(directory, name);
-    const status = lstatSync(link, { throwIfNoEntry: false });
-    if (status?.isSymbolicLink() === true) continue;
-    // A sub-path that was mounted before its key existed left a directory, which is empty: volumes like these are read-only.
-    if (status?.isDirectory() === true) rmdirSync(link);
+    // As upstream, the directory of a sub-path or mount point that was there before its key hides the key for the life of the pod.
+    if (lstatSync(link, { throwIfNoEntry: false }) !== undefined) continue;
     symlinkSync(join(dataLink, name), link);
     const uid = payload.get(name)?.uid;
     if (uid !== undefined) lchownSync(link, uid, -1);

@@ -25,10 +25,10 @@ export function contentPlugin(from: ContentSources, memory?: MemoryDirectories):
       const path = memory === undefined ? directory : await memory.ensure(podUID(facts.pod), directory);
       // Upstream's is an emptyDir, in memory except for a ConfigMap.
       if (shownIn(path) === undefined) await chmod(path, volume.configMap === undefined ? 0o1777 : 0o777);
-      writeAtomically(path, payload, { gid: facts.pod.spec?.securityContext?.fsGroup });
-      // What the content has is a place to mount on already.
+      // Before the content, as upstream: a mount point is a directory even if a key has its name, so no file can be mounted over a key.
       for (const point of nestedMountPoints(facts.pod, volume.name))
         if (!existsSync(`${path}/${point}`)) await mkdir(`${path}/${point}`, { recursive: true, mode: 0o755 });
+      writeAtomically(path, payload, { gid: facts.pod.spec?.securityContext?.fsGroup });
       return { path, isReadOnly: true };
     },
   };
