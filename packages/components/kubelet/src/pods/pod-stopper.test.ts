@@ -1,6 +1,7 @@
+import { ManualClock } from "@lenj/base/testing";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { PodPorts } from "./pod-ports.js";
-import { stopPod } from "./pod-stopper.js";
+import { stopContainer, stopPod } from "./pod-stopper.js";
 
 const pod: corev1.Pod = { metadata: { name: "p", namespace: "default", uid: "u" }, spec: { containers: [{ name: "c" }] } };
 const runtime = { uid: "u", containers: [], sandboxes: [{ id: "s", ips: [] }] } as unknown as Parameters<typeof stopPod>[1]["runtime"];
@@ -22,4 +23,18 @@ it.each([
   } as unknown as PodPorts;
   await expect(stopPod(ports, { pod, runtime, graceSeconds: 1, signal: interrupt.signal })).rejects.toThrow();
   expect(told).toEqual(expected);
+});
+
+it("signals a container when its preStop hook outlasts the grace period, and leaves the hook two more seconds", async () => {
+  const clock = new ManualClock();
+  const cri = { execSync: jest.fn(() => new Promise(() => {})), stopContainer: jest.fn() };
+  const record = jest.fn();
+  const container = { name: "c", lifecycle: { preStop: { exec: { command: ["drain"] } } } };
+  const input = { pod, container, containerID: "c1", name: "c", graceSeconds: 5, message: "", podIP: "" };
+  const stopped = stopContainer({ clock, cri, events: { record } } as unknown as PodPorts, input);
+  clock.advance(5_000);
+  await stopped;
+  expect(cri.execSync).toHaveBeenCalledWith("c1", ["drain"], 7, expect.anything());
+  expect(cri.stopContainer).toHaveBeenCalledWith("c1", 2, expect.anything());
+  expect(record.mock.calls.map(([, , reason]) => reason)).toEqual(["Killing"]);
 });

@@ -4,7 +4,7 @@ import { lastingContainers } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
 import { criErrorCode, criNotFound, describeCRIError } from "../cri/core/errors.js";
 import type { PodRuntimeState } from "../cri/core/runtime-state.js";
-import { secondsLeft, stopOrder } from "./core/termination.js";
+import { minimumGraceSeconds, secondsLeft, stopOrder } from "./core/termination.js";
 import { runHook } from "./lifecycle-hooks.js";
 import type { PodPorts } from "./pod-ports.js";
 
@@ -31,7 +31,7 @@ export async function stopContainer(ports: PodPorts, input: StopContainerInput):
   if (pod !== undefined) ports.events.record(pod, "Normal", "Killing", input.message, input.name);
   await runPreStop(ports, input);
   const elapsedMs = (): number => ports.clock.monotonicMs() - startedMs;
-  if (input.turn !== undefined) await waitForTurn(ports, input.turn, input.graceSeconds * 1000 - elapsedMs(), signal);
+  if (input.turn !== undefined) await waitAtMost(ports, input.turn, input.graceSeconds * 1000 - elapsedMs(), signal);
   try {
     await ports.cri.stopContainer(containerID, secondsLeft(input.graceSeconds, elapsedMs()), { signal });
   } catch (error) {
@@ -44,19 +44,20 @@ async function runPreStop(ports: PodPorts, input: StopContainerInput): Promise<v
   const { pod, container, containerID, podIP, signal } = input;
   const handler = container?.lifecycle?.preStop;
   if (pod === undefined || container === undefined || handler === undefined || input.graceSeconds <= 0) return;
-  try {
-    await runHook(ports, handler, { pod, containerID, container, podIP, timeoutMs: input.graceSeconds * 1000, signal });
-  } catch (error) {
-    if (signal?.aborted === true) throw error;
+  // A hook that outlasts the grace period keeps running while the container is signalled, until the container ends.
+  const timeoutMs = (input.graceSeconds + minimumGraceSeconds) * 1000;
+  const hook = runHook(ports, handler, { pod, containerID, container, podIP, timeoutMs, signal }).catch((error: Error) => {
+    if (signal?.aborted === true) return;
     ports.events.record(pod, "Warning", "FailedPreStopHook", `PreStopHook failed`, input.name);
-    ports.logger.warn("PreStop hook failed", { container: input.name, error: (error as Error).message });
-  }
+    ports.logger.warn("PreStop hook failed", { container: input.name, error: error.message });
+  });
+  await waitAtMost(ports, hook, input.graceSeconds * 1000, signal);
 }
 
-async function waitForTurn(ports: PodPorts, turn: Promise<unknown>, timeoutMs: number, signal: AbortSignal | undefined): Promise<void> {
+async function waitAtMost(ports: PodPorts, end: Promise<unknown>, timeoutMs: number, signal: AbortSignal | undefined): Promise<void> {
   const done = new AbortController();
   const timeout = delay(ports.clock, Math.max(timeoutMs, 0), signal === undefined ? done.signal : AbortSignal.any([signal, done.signal]));
-  await Promise.race([turn, timeout.catch(() => undefined)]);
+  await Promise.race([end, timeout.catch(() => undefined)]);
   done.abort(new Error("The wait has finished"));
   signal?.throwIfAborted();
 }

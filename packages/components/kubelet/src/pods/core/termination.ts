@@ -4,7 +4,7 @@ import type { ContainerRecord, PodRuntimeState } from "../../cri/core/runtime-st
 import { isRestartableInit } from "./containers.js";
 
 /** Shorter periods would kill before the process saw the signal. Upstream: minimumGracePeriodInSeconds. */
-const minimumGraceSeconds = 2;
+export const minimumGraceSeconds = 2;
 
 /** What hooks and waiting have left of a grace period. */
 export function secondsLeft(graceSeconds: number, elapsedMs: number): number {

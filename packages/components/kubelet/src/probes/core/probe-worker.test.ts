@@ -71,6 +71,18 @@ describe("ProbeWorker", () => {
     expect(worker.tick(subject(), 0).verb).toBe("probe");
   });
 
+  it.each([
+    ["liveness", false, "failure"],
+    ["readiness", true, "success"],
+  ] as const)("counts the %s outcomes of a container that exited for its successor", (kind, succeeded, verdict) => {
+    const worker = new ProbeWorker(kind, { successThreshold: 2, failureThreshold: 2 });
+    for (const containerID of ["c1", "c2"]) {
+      worker.tick(subject({ containerID }), 0);
+      worker.onOutcome(containerID, succeeded);
+    }
+    expect(worker.verdict("c2")).toBe(verdict);
+  });
+
   it("drops the outcome for a container that was replaced meanwhile", () => {
     const worker = new ProbeWorker("readiness", {});
     worker.tick(subject(), 0);

@@ -2,7 +2,7 @@
 //
 // Owns:  thresholds, initial delay, when probing pauses.
 // Not:   the probe itself and its timer (probe-set.ts).
-// R1. The verdict changes only after failureThreshold failures or successThreshold successes in a row.
+// R1. The verdict changes only after failureThreshold failures or successThreshold successes in a row, counted across restarts of the container.
 // R2. A new container starts from the probe's initial verdict; one that passed before the kubelet restarted, from success.
 // R3. After a liveness or startup failure probing pauses until the container was replaced.
 // R4. A container that was made and does not run yet is not judged; one that ran and stopped has failed.
@@ -98,8 +98,6 @@ export class ProbeWorker {
   #meet(subject: ProbeSubject): void {
     this.#containerID = subject.containerID;
     this.#verdict = subject.passedBefore ? "success" : initialVerdict[this.kind];
-    this.#runOutcome = undefined;
-    this.#runLength = 0;
     this.#paused = false;
     this.#hasRun = false;
   }
