@@ -42,6 +42,7 @@ describe("containerSecurity", () => {
       { uid: undefined, username: "web" },
       `container has runAsNonRoot and image has non-numeric user (web), cannot verify user is non-root ${where}`,
     ],
+    [{ runAsNonRoot: true }, { uid: 2 ** 32, username: "" }, "container has runAsNonRoot and image has an invalid user id (4294967296)."],
   ])("refuses %j of %j", (own, user, message) => expect(() => security({}, own, user)).toThrow(message));
 
   it("lets a non-root user pass", () => expect(() => security({}, { runAsNonRoot: true, runAsUser: 5 })).not.toThrow());
@@ -170,6 +171,11 @@ describe("sandboxConfig", () => {
     const containers = [container("app", { ports })];
     expect(portMappings(pod({ containers }))).toEqual([{ protocol: 1, containerPort: 80, hostPort: 8080, hostIp: "10.0.0.1" }]);
     expect(portMappings(pod({ containers, hostNetwork: true }))).toEqual([]);
+  });
+
+  it("does not map the host ports of a sidecar", () => {
+    const sidecar = container("proxy", { restartPolicy: "Always", ports: [{ containerPort: 80, hostPort: 8080 }] });
+    expect(portMappings(pod({ initContainers: [sidecar] }))).toEqual([]);
   });
 });
 

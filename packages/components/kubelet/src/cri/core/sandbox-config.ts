@@ -52,14 +52,10 @@ export function sandboxConfig(input: SandboxConfigInput): Draft<cri.PodSandboxCo
   };
 }
 
-/** Host ports; in the host's network the containers' own ports are the host's. */
+/** Host ports; in the host's network the containers' own ports are the host's. As upstream, those of sidecars are not forwarded. */
 export function portMappings(pod: corev1.Pod): Draft<cri.PortMapping>[] {
   if (pod.spec?.hostNetwork === true) return [];
-  const containers = [
-    ...(pod.spec?.initContainers ?? []).filter((container) => container.restartPolicy === "Always"),
-    ...(pod.spec?.containers ?? []),
-  ];
-  return containers.flatMap((container) =>
+  return (pod.spec?.containers ?? []).flatMap((container) =>
     (container.ports ?? [])
       .filter((port) => (port.hostPort ?? 0) > 0)
       .map((port) => ({

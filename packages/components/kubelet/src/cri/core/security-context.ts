@@ -21,6 +21,8 @@ const maskedPaths = [
   "/sys/devices/virtual/powercap",
 ];
 const readonlyPaths = ["/proc/bus", "/proc/fs", "/proc/irq", "/proc/sys", "/proc/sysrq-trigger"];
+/** A larger ID could wrap around to root. */
+const userIDMax = 2 ** 31 - 1;
 
 /** Whose user an image runs as by default: a number, or a name that only the image knows. */
 export interface ImageUser {
@@ -105,6 +107,11 @@ function verifyNonRoot(pod: corev1.Pod, container: corev1.Container, uid: number
   if (asked !== undefined) return;
   if (uid === 0 || (uid === undefined && username === ""))
     throw new KubeletCoreError("CONFIG", `container has runAsNonRoot and image will run as root ${where}`);
+  if (uid !== undefined && (uid < 0 || uid > userIDMax))
+    throw new KubeletCoreError(
+      "CONFIG",
+      `container has runAsNonRoot and image has an invalid user id (${uid}). (Must be 1-(${userIDMax})): must be between 0 and ${userIDMax}, inclusive ${where}`,
+    );
   if (username !== "")
     throw new KubeletCoreError(
       "CONFIG",

@@ -27,6 +27,11 @@ describe("podDNS", () => {
     ],
   ])("%s", (_, spec, dns) => expect(podDNS(pod(spec), input).dns).toEqual(dns));
 
+  it("omits a search domain of the node that is too long", () => {
+    const node = { ...input.node, searches: ["x".repeat(254), "corp.example"] };
+    expect(podDNS(pod({}), { ...input, node })).toMatchObject({ dns: { searches: cluster }, omissions: [expect.any(String)] });
+  });
+
   it("falls back to the node's, and says so, without a cluster DNS", () => {
     const { dns, problem } = podDNS(pod({}), { ...input, clusterDNS: [] });
     expect(dns).toEqual(input.node);

@@ -11,6 +11,7 @@ export interface DNSSettings {
 const maxServers = 3;
 const maxSearches = 32;
 const maxSearchCharacters = 2048;
+const maxDomainCharacters = 253;
 
 /** Reads the text of a resolv.conf. */
 export function parseResolvConf(text: string): DNSSettings {
@@ -99,7 +100,7 @@ function mergeOptions(base: readonly string[], more: readonly corev1.PodDNSConfi
 function limitSearches(searches: readonly string[]): string[] {
   const kept: string[] = [];
   let characters = 0;
-  for (const search of searches.slice(0, maxSearches)) {
+  for (const search of searches.slice(0, maxSearches).filter(({ length }) => length <= maxDomainCharacters)) {
     characters += search.length + (kept.length > 0 ? 1 : 0);
     if (characters > maxSearchCharacters) break;
     kept.push(search);
