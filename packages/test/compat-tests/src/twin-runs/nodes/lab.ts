@@ -9,11 +9,11 @@ import { promisify } from "node:util";
 import { getOrInsert } from "@lenj/base";
 import { programOf } from "@lenj/base/programs";
 import { type ClientConfig, loadKubeconfig } from "@lenj/client";
-import { until } from "../cluster.js";
 import { Connection } from "../connection.js";
 import { get, patch, post } from "../scenario.js";
 import { container, images } from "../scenarios/scripted-pods.js";
 import type { Implementation, Stage } from "../stage.js";
+import { until } from "../until.js";
 import { type WatchEvent, Witness } from "../witness.js";
 import { type Node, playOnNode } from "./node-player.js";
 

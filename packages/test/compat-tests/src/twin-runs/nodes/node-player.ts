@@ -3,11 +3,11 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { canonicalJSON } from "@lenj/base";
 import type { ClientConfig } from "@lenj/client";
-import { until } from "../cluster.js";
 import type { Connection } from "../connection.js";
 import { Normalizer } from "../normalize.js";
 import { type Entry, type Observation, outcomeEntry, stepOf } from "../observe.js";
 import { get, type Operation, post, type Request, remove, type Scenario } from "../scenario.js";
+import { until } from "../until.js";
 import type { Witness } from "../witness.js";
 import { exec } from "./exec.js";
 import { isMoving, stateEntries, summaryOf, withoutRuntimeDetails } from "./pod-view.js";
