@@ -6,6 +6,7 @@ import type { corev1 } from "@lenj/proto/k8s";
 import type { KubeletPorts } from "../kubelet-ports.js";
 import type { SystemPods } from "../system-pods/system-pods.js";
 import { isMirrorPod, podUID } from "./core/identity.js";
+import { withSource } from "./core/pod-source.js";
 import { isMirrorOf, withMirrorStatus } from "./core/static-pod.js";
 import type { MirrorPods } from "./mirror-pods.js";
 import type { PodWorkers } from "./pod-workers.js";
@@ -98,7 +99,9 @@ export class PodIntake {
       return;
     }
     reporter.onPod(pod);
-    if (workers.get(podUID(pod)) !== undefined || systemPods?.onPod(pod) !== true) workers.onPod(pod);
+    const known = workers.get(podUID(pod));
+    if (known !== undefined || systemPods?.onPod(pod) !== true)
+      workers.onPod(withSource(pod, "api", this.ports.clock.wallMs(), known?.pod));
   }
 
   #onPodGone(pod: corev1.Pod): void {
