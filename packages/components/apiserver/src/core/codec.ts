@@ -1,5 +1,5 @@
 // What the handlers ask of the schema machinery: bytes to objects and back.
-import { formatAPIVersion, type GroupVersionKind, type KubernetesObject, type PatchSchema } from "@lenj/apimachinery";
+import { formatAPIVersion, type GroupVersionKind, type KubernetesObject, type PatchSchema, StatusError } from "@lenj/apimachinery";
 import type { Shape } from "@lenj/apimachinery/apply";
 import { parseYAMLDocuments, type YAMLDocument, YAMLError } from "@lenj/apimachinery/yaml";
 import { decodeUTF8 } from "@lenj/base/bytes";
@@ -72,4 +72,14 @@ export function whyOtherKind({ group, version, kind }: GroupVersionKind, expecte
   return isKnown
     ? `converting (${version}.${kind}) to (${expected.group.replace(/\..*/, "").replace(/^(events)?$/, "core")}.${expected.kind}): unknown conversion`
     : `no kind "${kind}" is registered for version "${formatAPIVersion(group, version)}"`;
+}
+
+/** The refusal of a body that is in another known version of the expected kind. */
+export class OtherVersion extends StatusError {
+  constructor(
+    { status }: StatusError,
+    readonly found: GroupVersionKind,
+  ) {
+    super(status);
+  }
 }

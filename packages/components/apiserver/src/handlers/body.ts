@@ -13,7 +13,7 @@ import {
   parseAPIVersion,
 } from "@lenj/apimachinery";
 import { stringifyExactJSON } from "@lenj/apimachinery/schema";
-import { type DecodedObject, type ParsedYAML, whyOtherKind } from "../core/codec.js";
+import { type DecodedObject, OtherVersion, type ParsedYAML, whyOtherKind } from "../core/codec.js";
 import type { BodyEncoding } from "../core/media-type.js";
 import { type Call, kindOf, type PatchRequest, type WriteOptions } from "./call.js";
 
@@ -30,12 +30,23 @@ export function decodeBody(
   kind: GroupVersionKind,
   options: Pick<WriteOptions, "fieldValidation">,
 ): KubernetesObject {
-  const decoded = call.endpoint.resource.codec.decode(body.bytes, body.encoding, kind, body.parsed);
-  checkStrictness(decoded, call, options, (problems) =>
-    newBadRequest(
-      `${kind.kind} in version ${JSON.stringify(kind.version)} cannot be handled as a ${kind.kind}: strict decoding error: ${problems}`,
-    ),
-  );
+  const decodeAs = (as: GroupVersionKind): DecodedObject => {
+    const result = call.endpoint.resource.codec.decode(body.bytes, body.encoding, as, body.parsed);
+    checkStrictness(result, call, options, (problems) =>
+      newBadRequest(
+        `${as.kind} in version ${JSON.stringify(as.version)} cannot be handled as a ${as.kind}: strict decoding error: ${problems}`,
+      ),
+    );
+    return result;
+  };
+  let decoded: DecodedObject;
+  try {
+    decoded = decodeAs(kind);
+  } catch (error) {
+    // Upstream reads the body in the version that it names, and refuses that version only then.
+    if (error instanceof OtherVersion) decodeAs(error.found);
+    throw error;
+  }
   call.audit.requestObject(() => {
     const { managedFields, ...metadata } = decoded.object.metadata ?? {};
     return { kind: kind.kind, apiVersion: apiVersionOf(kind), ...decoded.object, ...(managedFields?.length === 0 && { metadata }) };

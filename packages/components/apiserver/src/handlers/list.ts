@@ -43,7 +43,8 @@ async function listStored(context: HandlerContext, call: Call, given: ListOption
   const plan = planList(options);
   // A cache "as it is" has no need of pages. Source: cacher ignores the limit of resourceVersion=0.
   const hasCache = context.hasWatchCache !== false && call.endpoint.declaration.storage.ttlSeconds === undefined;
-  const limit = options.resourceVersion === "0" && plan.from === "cache" && hasCache ? 0 : options.limit;
+  const isAfterCompaction = plan.from === "cache" && "token" in plan;
+  const limit = options.resourceVersion === "0" && !isAfterCompaction && hasCache ? 0 : options.limit;
   const isSelective = options.labelSelector !== "" || options.fieldSelector !== "";
   const page = { selection, limit, isSelective };
   const revision = plan.from === "cache" ? staleRevisionOf(call, options.resourceVersion) : undefined;

@@ -33,7 +33,7 @@ import {
 } from "@lenj/apimachinery/schema";
 import { onlyDocument, YAMLError } from "@lenj/apimachinery/yaml";
 import { asBytes, type Bytes, decodeUTF8, encodeHex, encodeUTF8 } from "@lenj/base/bytes";
-import { type DecodedObject, type ObjectCodec, type ParsedYAML, whyOtherKind, yamlDocumentsOf } from "../core/codec.js";
+import { type DecodedObject, type ObjectCodec, OtherVersion, type ParsedYAML, whyOtherKind, yamlDocumentsOf } from "../core/codec.js";
 import type { BodyEncoding } from "../core/media-type.js";
 import { StoredMessages } from "./stored-messages.js";
 
@@ -193,7 +193,7 @@ export class SchemaCodec implements ObjectCodec {
         `the object provided is unrecognized (must be of type ${expected.kind}): unexpected GroupVersion string: ${apiVersion} (${summaryOf(bytes)})`,
       );
     const found = { ...parseAPIVersion(apiVersion), kind };
-    if (this.hasKind(found) && kind === expected.kind) throw otherVersion;
+    if (this.hasKind(found) && kind === expected.kind) throw new OtherVersion(otherVersion, found);
     const why = whyOtherKind(found, expected, this.hasKind(found) && !isOptions);
     throw isOptions ? newBadRequest(why) : cannotBeHandled(found, expected, why);
   }

@@ -12,13 +12,6 @@ export async function serveWatch({ context, call, exchange, answer }: ResourceRe
   const representation = representationFor(answer, declaration.gvk, true);
   if (representation.encoding === "yaml")
     throw newNotAcceptable(["application/json;stream=watch", "application/vnd.kubernetes.protobuf;stream=watch"]);
-  const encoder = createWatchEncoder({
-    declaration,
-    representation,
-    includeObject: representation.transform.as === "Table" ? includeObjectOf(exchange) : "Metadata",
-    codec: context.codec,
-    nowMs: answer.nowMs,
-  });
   const take = (item: WatchItem): boolean => {
     if (stream.hasRoom?.() !== true || representation.transform.as === "PartialObjectMetadataList") return false;
     try {
@@ -31,6 +24,13 @@ export async function serveWatch({ context, call, exchange, answer }: ResourceRe
   };
   // Under the old paths below /watch/, the options are those of a list.
   const items = watchObjects(context, call, parseListOptions(exchange.query), take);
+  const encoder = createWatchEncoder({
+    declaration,
+    representation,
+    includeObject: representation.transform.as === "Table" ? includeObjectOf(exchange) : "Metadata",
+    codec: context.codec,
+    nowMs: answer.nowMs,
+  });
   const stream = exchange.startStream(200, { "content-type": encoder.contentType });
   const write = (event: Uint8Array): Promise<void> => stream.write(stream.keepsMessages ? event.subarray(encoder.lengthBytes) : event);
   try {

@@ -27,10 +27,13 @@ export function containerImages(template: corev1.PodTemplateSpec | undefined): s
 }
 
 /** Wide column Selector. */
-export function selectorCell<T extends KubernetesObject>(selectorOf: (object: T) => LabelSelector | undefined): TableCellSource<T> {
+export function selectorCell<T extends KubernetesObject>(
+  selectorOf: (object: T) => LabelSelector | undefined,
+  none = "<none>",
+): TableCellSource<T> {
   return [
     column("Selector", { wide: true, description: "Label selector for the pods of this object." }),
-    (object) => formatLabelSelector(selectorOf(object)),
+    (object) => formatLabelSelector(selectorOf(object)).replace("<none>", none),
   ];
 }
 

@@ -136,7 +136,10 @@ function remove(document: JSONValue, path: string): JSONValue {
 }
 
 function replace(document: JSONValue, path: string, value: JSONValue): JSONValue {
-  if (path === "") return value;
+  if (path === "") {
+    if (typeof value !== "object") throw inapplicable("replace operation value must be object or array");
+    return value;
+  }
   const place = locate(document, path);
   if (place === undefined) throw inapplicable(`replace operation does not apply: doc is missing path: ${path}: missing value`);
   const { container, key } = place;

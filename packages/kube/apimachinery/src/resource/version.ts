@@ -28,7 +28,8 @@ export function defineVersion<T extends KubernetesObject>(
     strategy: { ...updateStrategy(stored.strategy, toStorage, changing), ...createHooks(stored.strategy, toStorage, changing) },
     subresources: stored.subresources.map((subresource) => convertedSubresource(subresource, { stored, gvk, toStorage, changing })),
     selectableFields: stored.selectableFields.map(({ label, value }) => ({ label, value: (object) => value(toStorage(object)) })),
-    table: { ...stored.table, row: (object, nowMs) => stored.table.row(toStorage(object), nowMs) },
+    // The object of a bookmark has no name, and gets no defaults from a conversion.
+    table: { ...stored.table, row: (object, nowMs) => stored.table.row(object.metadata?.name ? toStorage(object) : object, nowMs) },
     gracefulDeletion: stored.gracefulDeletion && {
       gracePeriodSeconds: (object, requested, context) =>
         stored.gracefulDeletion?.gracePeriodSeconds(toStorage(object), requested, context) ?? 0,

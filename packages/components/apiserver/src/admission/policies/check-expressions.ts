@@ -1,6 +1,6 @@
 // Refuses webhook configurations and policies whose expressions do not compile, when they are written: later, they would refuse everything.
 // Source: pkg/apis/admissionregistration/validation.
-import { type FieldError, FieldPath, invalid, newInvalid, required, semanticEqual } from "@lenj/apimachinery";
+import { type FieldError, FieldPath, invalid, semanticEqual } from "@lenj/apimachinery";
 import { type CelType, type Environment, formatType } from "@lenj/apimachinery/cel";
 import type { admissionregistrationv1 } from "@lenj/proto/k8s";
 import { type Compiled, compileExpression, conditionEnvironment } from "../expressions/conditions.js";
@@ -14,17 +14,16 @@ type Webhook = admissionregistrationv1.ValidatingWebhook;
 export const expressionCheck: AdmissionPlugin = {
   name: "ExpressionCheck",
   handles: (operation) => operation === "CREATE" || operation === "UPDATE",
-  validate: ({ resource, subresource, kind, object, oldObject, name }) => {
-    if (resource.group !== "admissionregistration.k8s.io" || subresource !== "" || object === undefined) return;
+  check: ({ resource, object, oldObject }) => {
+    if (resource.group !== "admissionregistration.k8s.io" || object === undefined) return undefined;
     const { spec, webhooks } = object as { spec?: PolicySpec; webhooks?: readonly Webhook[] };
     const { spec: oldSpec, webhooks: oldWebhooks } = (oldObject ?? {}) as typeof object & {
       spec?: PolicySpec;
       webhooks?: readonly Webhook[];
     };
     // What is stored may go on: only who changes expressions answers for them.
-    if (oldObject !== undefined && semanticEqual([spec, webhooks], [oldSpec, oldWebhooks])) return;
-    const errors = resource.resource.endsWith("policies") ? mistakesOf(spec) : webhookMistakes(webhooks);
-    if (errors.length > 0) throw newInvalid(kind, name || (object.metadata?.name ?? ""), errors);
+    if (oldObject !== undefined && semanticEqual([spec, webhooks], [oldSpec, oldWebhooks])) return undefined;
+    return Promise.resolve(resource.resource.endsWith("policies") ? mistakesOf(spec) : webhookMistakes(webhooks));
   },
 };
 
@@ -70,9 +69,9 @@ function conditionMistakes(
   );
 }
 
-/** The type must be exactly one of `results`, so `dyn` is refused. */
+/** The type must be exactly one of `results`, so `dyn` is refused. The kind's own validation reports a missing expression. */
 function check(path: FieldPath, source: string | undefined, within: Environment, ...results: string[]): FieldError[] {
-  if (!source?.trim()) return [required(path, "expression is not specified")];
+  if (!source?.trim()) return [];
   const compiled = compileExpression(source, within);
   const found = compiled.program && nameOf(compiled.program.type);
   if (found === undefined || results.includes(found)) return mistake(path, source, compiled);
@@ -84,5 +83,5 @@ function check(path: FieldPath, source: string | undefined, within: Environment,
 const nameOf = (type: CelType): string => (type.params.length === 0 ? type.name : formatType(type));
 
 function mistake(path: FieldPath, source: string, { error }: Compiled): FieldError[] {
-  return error === undefined ? [] : [invalid(path, source, error)];
+  return error === undefined || !source.trim() ? [] : [invalid(path, source, error)];
 }

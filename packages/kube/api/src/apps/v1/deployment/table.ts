@@ -12,5 +12,5 @@ export const deploymentTable = defineTable<appsv1.Deployment>([
   [column("Available", { description: "Pods that have been ready for minReadySeconds." }), ({ status }) => status?.availableReplicas ?? 0],
   age,
   ...templateCells<appsv1.Deployment>(({ spec }) => spec?.template),
-  selectorCell<appsv1.Deployment>(({ spec }) => spec?.selector),
+  selectorCell<appsv1.Deployment>(({ spec }) => spec?.selector, ""),
 ]);

@@ -53,7 +53,7 @@ export const cronJob = defineResource<batchv1.CronJob>({
     name,
     [column("Schedule"), ({ spec }) => spec?.schedule ?? ""],
     [column("Timezone"), ({ spec }) => spec?.timeZone ?? "<none>"],
-    [column("Suspend", { type: "boolean" }), ({ spec }) => (spec?.suspend === true ? "True" : "False")],
+    [column("Suspend", { type: "boolean" }), ({ spec }) => (spec?.suspend === undefined ? "<unset>" : spec.suspend ? "True" : "False")],
     [column("Active", { type: "integer" }), ({ status }) => (status?.active ?? []).length],
     [column("Last Schedule"), ({ status }, nowMs) => (status?.lastScheduleTime ? formatAge(status.lastScheduleTime, nowMs) : "<none>")],
     age,

@@ -13,8 +13,9 @@ export const serviceTable = defineTable<corev1.Service>([
 
 function formatExternal({ spec, status }: corev1.Service): string {
   const external = spec?.externalIPs ?? [];
-  if (spec?.type === "ExternalName") return spec.externalName ?? "";
-  if (spec?.type !== "LoadBalancer") return external.join(",") || "<none>";
+  if (!spec?.type) return "<unknown>";
+  if (spec.type === "ExternalName") return spec.externalName ?? "";
+  if (spec.type !== "LoadBalancer") return external.join(",") || "<none>";
   const ingress = (status?.loadBalancer?.ingress ?? []).map((point) => point.ip || point.hostname || "");
   return [...ingress.sort(), ...external].join(",") || "<pending>";
 }

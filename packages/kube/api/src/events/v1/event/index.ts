@@ -1,4 +1,4 @@
-import { defineResource, type TableCell } from "@lenj/apimachinery";
+import { coreUnknownFieldLabel, defineResource, type TableCell } from "@lenj/apimachinery";
 import type { corev1, eventsv1 } from "@lenj/proto/k8s";
 import { event as coreEvent } from "../../../core/v1/event/index.js";
 import { validateEventUpdate, validateNewEvent } from "../../../core/v1/event/validation.js";
@@ -26,6 +26,7 @@ export const event = defineResource<eventsv1.Event>({
     { label: "reportingController", value: ({ reportingController }) => reportingController ?? "" },
     { label: "type", value: ({ type }) => type ?? "" },
   ],
+  unknownFieldLabel: coreUnknownFieldLabel,
   table: {
     columns: coreEvent.table.columns,
     row: (object, nowMs): TableCell[] => coreEvent.table.row(eventConversion.toStorage(object) as corev1.Event, nowMs),

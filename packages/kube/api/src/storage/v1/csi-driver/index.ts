@@ -40,7 +40,7 @@ export const csiDriver = defineResource<storagev1.CSIDriver>({
     [column("StorageCapacity", { type: "boolean" }), ({ spec }) => spec?.storageCapacity ?? false],
     [column("TokenRequests"), ({ spec }) => (spec?.tokenRequests ?? []).map(({ audience }) => audience).join(",") || "<unset>"],
     [column("RequiresRepublish", { type: "boolean" }), ({ spec }) => spec?.requiresRepublish ?? false],
-    [column("Modes"), ({ spec }) => (spec?.volumeLifecycleModes ?? []).join(",")],
+    [column("Modes"), ({ spec }) => (spec?.volumeLifecycleModes ?? []).join(",") || "<none>"],
     age,
   ]),
 });
