@@ -75,8 +75,9 @@ it("limits the metadata of an attachment", async () => {
 it("has no pages in a list of one name", async () => {
   const { document } = await send("POST", `${core}/configmaps`, { metadata });
   await send("merge", `${core}/configmaps/a`, { data: { a: "1" } });
-  const query = `fieldSelector=metadata.name%3Da&limit=1&continue=x&resourceVersion=${document["metadata"]["resourceVersion"]}`;
+  const query = `fieldSelector=metadata.name%3Da&limit=1&resourceVersion=${document["metadata"]["resourceVersion"]}`;
   expect((await send("GET", `${core}/configmaps?${query}`)).document).toMatchObject({ items: [{ data: { a: "1" } }] });
+  expect((await send("GET", `${core}/configmaps?fieldSelector=metadata.name%3Da&continue=x`)).code).toBe(400);
 });
 
 it("validates a policy that an apply to its status would create", async () => {
@@ -93,5 +94,32 @@ it("shows a bookmark in a Table as the row of an empty object, and no Roles as n
   const watch = server.front.watch(`${core}/configmaps?watch=true&allowWatchBookmarks=true`, { headers });
   await send("GET", `${core}/configmaps`);
   await watch.stop();
-  expect(watch.events).toMatchObject([{ type: "BOOKMARK", object: { rows: [{ cells: ["", 0, "<unknown>"] }] } }]);
+  expect(watch.events).toMatchObject([{ type: "BOOKMARK", object: { rows: [{ cells: ["", "0", "<unknown>"] }] } }]);
+});
+
+it("reads a body in the version that it names before it refuses that version", async () => {
+  const body = { apiVersion: "v1", kind: "Event", metadata, regarding: {} };
+  const { document } = await send("POST", "/apis/events.k8s.io/v1/namespaces/default/events?fieldValidation=Strict", body);
+  expect(document["message"]).toContain('unknown field "regarding"');
+});
+
+it("reports a policy's broken expression beside its other mistakes", async () => {
+  const body = { metadata, spec: { validations: [{ expression: "1" }] } };
+  const { document } = await send("POST", "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies", body);
+  expect(document["message"]).toMatch(/must evaluate to bool.*spec\.matchConstraints/);
+});
+
+it("does not let a JSON patch replace the object with a scalar", async () => {
+  await send("POST", `${core}/configmaps`, { metadata });
+  expect((await send("json", `${core}/configmaps/a`, [{ op: "replace", path: "", value: "b" }])).code).toBe(422);
+});
+
+it("lists a manager's conflicts through a subresource before its others", async () => {
+  const url = `${apps}/deployments/a`;
+  await send("POST", `${apps}/deployments?fieldManager=m`, { ...workload, spec: { ...workload.spec, minReadySeconds: 1 } });
+  await send("merge", `${url}/scale?fieldManager=m`, { spec: { replicas: 2 } });
+  const config = { apiVersion: "apps/v1", kind: "Deployment", metadata, spec: { replicas: 3, minReadySeconds: 2 } };
+  expect((await send("apply", `${url}?fieldManager=n`, config)).document).toMatchObject({
+    details: { causes: [{ field: ".spec.replicas" }, { field: ".spec.minReadySeconds" }] },
+  });
 });

@@ -140,12 +140,12 @@ class Allocation {
       if (!this.dryRun) this.#taken.addresses.push(canonicalIP(address));
       return address;
     } catch (error) {
-      if (!(error instanceof AllocationError)) throw error;
+      // A Service without a name gets this far, and then its IPAddress is refused.
+      if (!(error instanceof AllocationError) && !isStatusError(error, "Invalid")) throw error;
       if (error.code === "FULL")
         throw newInternalError(new Error(`failed to allocate a serviceIP for Service "${about.owner.name}": ${error.message}`));
-      throw this.#invalid(
-        field.invalid("spec.clusterIPs", this.service.spec?.clusterIPs, `failed to allocate IP ${wanted ?? ""}: ${error.message}`),
-      );
+      const why = `failed to allocate IP${wanted ? ` ${wanted}` : ""}: ${error.message}`;
+      throw this.#invalid(field.invalid("spec.clusterIPs", this.service.spec?.clusterIPs ?? [""], why));
     }
   }
 

@@ -31,9 +31,10 @@ const updatersMax = 10;
 const ancientManager = "ancient-changes";
 
 export function identityOf({ manager, operation, apiVersion, subresource }: Writer): string {
-  const version = operation === "Apply" ? "" : apiVersion;
-  // As the Go implementation has it: conflicts are listed in the order of these texts.
-  return `{"manager":"${manager}","operation":"${operation}","apiVersion":"${version}","subresource":"${subresource}"}`;
+  // As the Go implementation has it, without what is empty: conflicts are listed in the order of these texts.
+  const name = manager === "" ? "" : `"manager":"${manager}",`;
+  const version = operation === "Apply" ? "" : `,"apiVersion":"${apiVersion}"`;
+  return `{${name}"operation":"${operation}"${version}${subresource === "" ? "" : `,"subresource":"${subresource}"`}}`;
 }
 
 /** Entries as clients and plugins give them. Throws Error for what is none. */
