@@ -73,7 +73,7 @@ export interface AuthorizerAttributes {
   readonly path: string;
   readonly fieldSelector?: string | undefined;
   readonly labelSelector?: string | undefined;
-  /** The parts of both selectors in the order of a review. Parsing a whole selector sorts them. */
+  /** The parts of both selectors in the order of a review. Within one part, a webhook gets them sorted. */
   readonly terms?: { readonly fieldSelector: readonly string[]; readonly labelSelector: readonly string[] };
 }
 

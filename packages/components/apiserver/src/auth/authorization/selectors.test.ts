@@ -32,8 +32,9 @@ describe("reviewedSelectors()", () => {
     expect(reviewedSelectors(attributes as never)).toMatchObject({ selectors: { fieldSelector, labelSelector }, problems });
   });
 
-  it("keeps the order of requirements for a webhook", () => {
+  it("keeps the order of requirements for a webhook, and sorts those of a text", () => {
     const requirements = [requirement("z", "In", "1"), requirement("a", "NotIn", "2")];
     expect(fieldRequirements(reviewedSelectors({ fieldSelector: { requirements } } as never).selectors)).toEqual(requirements);
+    expect(fieldRequirements({ fieldSelector: "z=1,a!=2" })).toEqual(requirements.reverse());
   });
 });

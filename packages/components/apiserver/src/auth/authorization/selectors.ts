@@ -36,8 +36,13 @@ const wordOf: Readonly<Partial<Record<RequirementOperator, string>>> = {
 const operatorOf: Readonly<Record<string, RequirementOperator>> = { In: "in", NotIn: "notin", Exists: "exists", DoesNotExist: "!" };
 
 export function fieldRequirements({ fieldSelector = "", terms: given }: RequestSelectors): SelectorRequirement[] {
-  const terms = (given?.fieldSelector ?? [fieldSelector]).flatMap((text) => readable(() => parseFieldSelector(text)) ?? []);
+  const terms = (given?.fieldSelector ?? [fieldSelector]).flatMap((text) => readable(() => sortedTerms(text)) ?? []);
   return terms.map(({ field, operator, value }) => ({ key: field, operator: operator === "=" ? "In" : "NotIn", values: [value] }));
+}
+
+function sortedTerms(text: string): ReturnType<typeof parseFieldSelector> {
+  const textOf = ({ field, operator, value }: ReturnType<typeof parseFieldSelector>[number]): string => field + operator + value;
+  return [...parseFieldSelector(text)].sort((a, b) => (textOf(a) < textOf(b) ? -1 : 1));
 }
 
 export function labelRequirements({ labelSelector = "", terms }: RequestSelectors): SelectorRequirement[] {

@@ -95,8 +95,8 @@ describe("accessWebhook()", () => {
       {
         fieldSelector: {
           requirements: [
-            { key: "spec.nodeName", operator: "In", values: ["n1"] },
             { key: "a", operator: "NotIn", values: ["b,c"] },
+            { key: "spec.nodeName", operator: "In", values: ["n1"] },
           ],
         },
         labelSelector: {
