@@ -52,6 +52,7 @@ const unusedPermissions: Readonly<Record<string, readonly string[]>> = {
   "job-controller": ["update jobs"],
   "namespace-controller": ["delete namespaces"],
   "node-controller": ["delete nodes"],
+  // It does write recycler pods. After a fault it runs another, as upstream does, so the outcome differs from that of no fault.
   "persistent-volume-binder": ["create persistentvolumes", "create pods", "delete pods"],
   "pvc-protection-controller": ["update persistentvolumeclaims/status"],
   "replicaset-controller": ["update replicasets"],

@@ -28,8 +28,6 @@ const namespaces: Kind = { apiVersion: "v1", kind: "Namespace", plural: "namespa
 const customKinds = [customKind("Widget", "v1"), customKind("Gadget", "v2")];
 const everywhere = (kind: Kind): string => collectionOf({ ...kind, isClusterScoped: true });
 
-export { until };
-
 export class Cluster {
   readonly witnesses = new Map<string, Witness>();
   readonly watched: Kind[] = [...Object.values(kinds), namespaces, certificateRequest];

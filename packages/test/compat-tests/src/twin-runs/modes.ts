@@ -9,7 +9,7 @@ export const modes: Readonly<Record<Mode, ModeDefinition>> = {
     lanes: 40,
     playsMax: 400,
     weight: 1,
-    recordedMax: 3,
+    recordedMax: 2,
     start: (implementation) => startControlPlane(implementation, "controllers"),
   },
   nodes: { lanes: 30, playsMax: 600, weight: 0.1, recordedMax: 2, start: startLab },

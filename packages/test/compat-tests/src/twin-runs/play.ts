@@ -38,6 +38,7 @@ class Player {
   readonly #reported = new Map<string, number>();
   #continue = "";
   #addresses = 0;
+  #sentMs = 0;
 
   constructor(cluster: Cluster, namespace: string) {
     this.#cluster = cluster;
@@ -100,7 +101,8 @@ class Player {
 
   async #execute(operation: Operation): Promise<Response | undefined> {
     if ("method" in operation) return this.#send(operation);
-    if ("waitMs" in operation) await sleep(operation.waitMs);
+    // The time since the last request counts, so that a slow step does not move the observation past a controller's next period.
+    if ("waitMs" in operation) await sleep(Math.max(0, this.#sentMs + operation.waitMs - performance.now()));
     if ("kubelet" in operation) await this.#actAsKubelet(operation);
     return undefined;
   }
@@ -136,6 +138,7 @@ class Player {
       const one = await connection.send(request);
       return one.body["message"] !== "storage is (re)initializing" && one;
     });
+    this.#sentMs = performance.now();
     const { apiVersion = "", kind, metadata } = response.body;
     this.#continue = metadata?.continue ?? "";
     const groupOf = (version: string): string => version.replace(/[^/]+$/, "");

@@ -90,7 +90,11 @@ export class Rounds {
   }
 }
 
-const scrape = async (component: Connection): Promise<string> => String((await component.expect(get("/metrics")))["text"]);
+/** On a busy host, a component may close the idle connection just as it is reused. */
+function scrape(component: Connection): Promise<string> {
+  const read = async (): Promise<string | undefined> => (await component.expect(get("/metrics")))["text"] as string | undefined;
+  return until("the metrics", () => read().catch(() => undefined), scrapeIntervalMs);
+}
 
 /** By the text of their labels. */
 function samplesOf(text: string, metric: string): Map<string, number> {
