@@ -73,8 +73,14 @@ export interface AuthorizerAttributes {
   readonly path: string;
   readonly fieldSelector?: string | undefined;
   readonly labelSelector?: string | undefined;
-  /** The parts of both selectors in the order of a review. Within one part, a webhook gets them sorted. */
-  readonly terms?: { readonly fieldSelector: readonly string[]; readonly labelSelector: readonly string[] };
+  /** Those of a review that can be read, as it gave them; the texts above lose their order. */
+  readonly requirements?: { readonly [Of in "fieldSelector" | "labelSelector"]?: readonly SelectorRequirement[] };
+}
+
+export interface SelectorRequirement {
+  readonly key: string;
+  readonly operator: string;
+  readonly values?: readonly string[];
 }
 
 export interface AuthorizationResult {

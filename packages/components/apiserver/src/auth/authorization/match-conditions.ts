@@ -10,8 +10,8 @@ import {
   stringType,
   structType,
 } from "@lenj/apimachinery/cel";
-import type { AuthorizerAttributes } from "../ports.js";
-import { fieldRequirements, labelRequirements, type SelectorRequirement } from "./selectors.js";
+import type { AuthorizerAttributes, SelectorRequirement } from "../ports.js";
+import { fieldRequirements, labelRequirements } from "./selectors.js";
 
 const texts = (...names: string[]): Record<string, CelType> => Object.fromEntries(names.map((name) => [name, stringType]));
 const requirementType = structType("kubernetes.SelectorRequirement", { ...texts("key", "operator"), values: listType(stringType) });

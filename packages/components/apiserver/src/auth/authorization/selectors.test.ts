@@ -1,4 +1,4 @@
-import { fieldRequirements, reviewedSelectors } from "./selectors.js";
+import { fieldRequirements, labelRequirements, reviewedSelectors } from "./selectors.js";
 
 const requirement = (key: string, operator: string, ...values: string[]): object => ({ key, operator, values });
 
@@ -35,6 +35,8 @@ describe("reviewedSelectors()", () => {
   it("keeps the order of requirements for a webhook, and sorts those of a text", () => {
     const requirements = [requirement("z", "In", "1"), requirement("a", "NotIn", "2")];
     expect(fieldRequirements(reviewedSelectors({ fieldSelector: { requirements } } as never).selectors)).toEqual(requirements);
-    expect(fieldRequirements({ fieldSelector: "z=1,a!=2" })).toEqual(requirements.reverse());
+    const labels = [requirement("l", "In", "b", "a")];
+    expect(labelRequirements(reviewedSelectors({ labelSelector: { requirements: labels } } as never).selectors)).toEqual(labels);
+    expect(fieldRequirements({ fieldSelector: "z=1,a!=2" })).toEqual([...requirements].reverse());
   });
 });

@@ -14,15 +14,9 @@ import {
 } from "@lenj/apimachinery";
 import { attempt } from "@lenj/base";
 import type { authorizationv1 } from "@lenj/proto/k8s";
-import type { AuthorizerAttributes } from "../ports.js";
+import type { AuthorizerAttributes, SelectorRequirement } from "../ports.js";
 
-export interface SelectorRequirement {
-  readonly key: string;
-  readonly operator: string;
-  readonly values?: readonly string[];
-}
-
-export type RequestSelectors = Pick<AuthorizerAttributes, "fieldSelector" | "labelSelector" | "terms">;
+export type RequestSelectors = Pick<AuthorizerAttributes, "fieldSelector" | "labelSelector" | "requirements">;
 
 const wordOf: Readonly<Partial<Record<RequirementOperator, string>>> = {
   in: "In",
@@ -35,19 +29,20 @@ const wordOf: Readonly<Partial<Record<RequirementOperator, string>>> = {
 };
 const operatorOf: Readonly<Record<string, RequirementOperator>> = { In: "in", NotIn: "notin", Exists: "exists", DoesNotExist: "!" };
 
-export function fieldRequirements({ fieldSelector = "", terms: given }: RequestSelectors): SelectorRequirement[] {
-  const terms = (given?.fieldSelector ?? [fieldSelector]).flatMap((text) => readable(() => sortedTerms(text)) ?? []);
-  return terms.map(({ field, operator, value }) => ({ key: field, operator: operator === "=" ? "In" : "NotIn", values: [value] }));
+export function fieldRequirements({ fieldSelector = "", requirements }: RequestSelectors): readonly SelectorRequirement[] {
+  if (requirements?.fieldSelector !== undefined) return requirements.fieldSelector;
+  const terms = (readable(() => parseFieldSelector(fieldSelector)) ?? []).map((term) => ({
+    ...term,
+    text: term.field + term.operator + term.value,
+  }));
+  return terms
+    .sort((a, b) => (a.text < b.text ? -1 : 1))
+    .map(({ field, operator, value }) => ({ key: field, operator: operator === "=" ? "In" : "NotIn", values: [value] }));
 }
 
-function sortedTerms(text: string): ReturnType<typeof parseFieldSelector> {
-  const textOf = ({ field, operator, value }: ReturnType<typeof parseFieldSelector>[number]): string => field + operator + value;
-  return [...parseFieldSelector(text)].sort((a, b) => (textOf(a) < textOf(b) ? -1 : 1));
-}
-
-export function labelRequirements({ labelSelector = "", terms }: RequestSelectors): SelectorRequirement[] {
-  const all = (terms?.labelSelector ?? [labelSelector]).flatMap((text) => readable(() => parseLabelSelector(text))?.requirements ?? []);
-  return all.flatMap(({ key, operator, values }) => {
+export function labelRequirements({ labelSelector = "", requirements }: RequestSelectors): readonly SelectorRequirement[] {
+  if (requirements?.labelSelector !== undefined) return requirements.labelSelector;
+  return (readable(() => parseLabelSelector(labelSelector))?.requirements ?? []).flatMap(({ key, operator, values }) => {
     const word = wordOf[operator];
     return word === undefined ? [] : [{ key, operator: word, ...(values.length > 0 && { values }) }];
   });
@@ -60,24 +55,26 @@ export function reviewedSelectors(attributes: Pick<authorizationv1.ResourceAttri
 } {
   const { fieldSelector: fields, labelSelector: labels } = attributes;
   const problems: string[] = [];
+  const kept: Record<string, readonly SelectorRequirement[]> = {};
   const read = (
     name: string,
     selector: authorizationv1.FieldSelectorAttributes | undefined,
     parts: { readonly ofText: (text: string) => string; readonly ofRequirement: (one: SelectorRequirement) => string },
-  ): string[] => {
+  ): string | undefined => {
     const { rawSelector: text, requirements = [] } = selector ?? {};
     const given = text ? [() => parts.ofText(text)] : requirements.map((one) => () => parts.ofRequirement(one as SelectorRequirement));
-    const terms = given.map((read) => readable(read)).filter((term) => term !== undefined);
+    const all = given.map((read) => readable(read));
+    const terms = all.filter((term) => term !== undefined);
+    if (!text) kept[name] = requirements.filter((_, at) => all[at] !== undefined) as SelectorRequirement[];
     if (terms.length < given.length)
       problems.push(`spec.resourceAttributes.${name} ${terms.length > 0 ? "partially ignored" : "ignored"} due to parse error`);
-    return terms;
+    return terms.length === 0 ? undefined : terms.join(",");
   };
-  const terms = {
+  const selectors = {
     fieldSelector: read("fieldSelector", fields, { ofText: checkedFields, ofRequirement: fieldTerm }),
     labelSelector: read("labelSelector", labels, { ofText: (text) => parseLabelSelector(text).toString(), ofRequirement: labelTerm }),
   };
-  const [fieldSelector, labelSelector] = [terms.fieldSelector.join() || undefined, terms.labelSelector.join() || undefined];
-  return { selectors: { fieldSelector, labelSelector, terms }, problems };
+  return { selectors: { ...selectors, requirements: kept }, problems };
 }
 
 function checkedFields(text: string): string {

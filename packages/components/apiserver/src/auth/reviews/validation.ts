@@ -1,8 +1,7 @@
 // What questions about rights must say. Pure. Source: pkg/apis/authorization/validation.
 import { type FieldError, FieldPath, forbidden, invalid, isLabelValue, newInvalid, required, validateLabelName } from "@lenj/apimachinery";
 import type { authorizationv1 } from "@lenj/proto/k8s";
-import type { SelectorRequirement } from "../authorization/selectors.js";
-import type { KubeObject, ReviewRequest } from "../ports.js";
+import type { KubeObject, ReviewRequest, SelectorRequirement } from "../ports.js";
 
 type Spec = authorizationv1.SubjectAccessReviewSpec;
 type Selector = { readonly rawSelector?: string | undefined; readonly requirements?: readonly SelectorRequirement[] | undefined };
