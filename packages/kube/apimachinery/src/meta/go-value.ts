@@ -1,5 +1,13 @@
 import { isJSONObject } from "./json.js";
 
+/** The Go type of decoded JSON, as messages name it. */
+export function goTypeOf(value: unknown): string {
+  if (value === null) return "%!s(<nil>)";
+  if (typeof value === "object") return Array.isArray(value) ? "[]interface {}" : "map[string]interface {}";
+  if (typeof value === "string") return "string";
+  return typeof value === "boolean" ? "bool" : Number.isInteger(Number(value)) ? "int64" : "float64";
+}
+
 /** As Go's %v prints decoded JSON. */
 export function formatGoValue(value: unknown): string {
   if (value === null) return "<nil>";

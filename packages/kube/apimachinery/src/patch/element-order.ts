@@ -1,12 +1,9 @@
 // Order of merged lists: items that the patch names come in the patch's order, all others keep theirs.
 // Source: k8s.io/apimachinery pkg/util/strategicpatch (normalizeElementOrder, mergeSortedSlice).
-import { isJSONObject, type JSONValue } from "../meta/json.js";
+import type { JSONValue } from "../meta/json.js";
 
-/** Same primitive, or same value under the merge key. */
-export function sameElement(a: JSONValue, b: JSONValue, mergeKey: string | undefined): boolean {
-  if (mergeKey === undefined || !isJSONObject(a) || !isJSONObject(b)) return a === b;
-  return a[mergeKey] === b[mergeKey];
-}
+/** What tells the items of a list apart: the value under the merge key, or a primitive itself. */
+export type Identity = (item: JSONValue) => JSONValue;
 
 /**
  * Orders `merged`. `order` lists the elements that the patch names; `live` is the list before the patch.
@@ -17,21 +14,23 @@ export function normalizeOrder(
   merged: readonly JSONValue[],
   order: readonly JSONValue[],
   live: readonly JSONValue[],
-  mergeKey: string | undefined,
+  identity: Identity,
 ): JSONValue[] {
-  const positionIn = (list: readonly JSONValue[], item: JSONValue): number =>
-    list.findIndex((candidate) => sameElement(candidate, item, mergeKey));
-  const named = merged.filter((item) => positionIn(order, item) >= 0).sort((a, b) => positionIn(order, a) - positionIn(order, b));
-  const others = merged.filter((item) => positionIn(order, item) < 0).sort((a, b) => positionIn(live, a) - positionIn(live, b));
+  const positionsIn = (list: readonly JSONValue[]): ((item: JSONValue) => number) => {
+    const first = new Map(list.map((item, position) => [identity(item), position] as const).reverse());
+    return (item) => first.get(identity(item)) ?? Number.NaN;
+  };
+  const [wanted, stood] = [positionsIn(order), positionsIn(live)];
+  const named = merged.filter((item) => wanted(item) >= 0).sort((a, b) => wanted(a) - wanted(b));
+  const others: JSONValue[] = [];
+  // An element passes all that did not stand before it, and one that stood nowhere passes all.
+  for (const item of merged)
+    if (Number.isNaN(wanted(item))) others.splice(others.findLastIndex((other) => stood(other) <= stood(item)) + 1, 0, item);
   const result: JSONValue[] = [];
-  let nextOther = 0;
+  let next = 0;
   for (const item of named) {
-    const place = positionIn(live, item);
-    while (nextOther < others.length && positionIn(live, others[nextOther] as JSONValue) < place) {
-      result.push(others[nextOther] as JSONValue);
-      nextOther += 1;
-    }
+    while (next < others.length && stood(others[next] as JSONValue) < stood(item)) result.push(others[next++] as JSONValue);
     result.push(item);
   }
-  return [...result, ...others.slice(nextOther)];
+  return [...result, ...others.slice(next)];
 }

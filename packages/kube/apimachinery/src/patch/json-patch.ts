@@ -1,8 +1,8 @@
 // JSON patch, RFC 6902, with the error texts of the library upstream uses, and with its liberties, on which clients count:
-// `replace` sets a member that is not there, `copy` takes null from one, and a negative index counts from the end.
-// Unlike in the RFC, `add` cannot set the whole document.
-import { semanticEqual } from "../meta/equality.js";
-import { cloneJSON, isJSONObject, type JSONValue } from "../meta/json.js";
+// a member that is not there can be replaced, and is null to `copy` and `test`. An index may have a sign and leading zeros, and a negative
+// one counts from the end. Unlike in the RFC, `add` cannot set the whole document.
+import { equalJSON } from "@lenj/base";
+import { cloneJSON, isJSONObject, type JSONObject, type JSONValue, ownValue } from "../meta/json.js";
 import { stringifyExactJSON } from "../schema/exact-json.js";
 import { setKey } from "../schema/values.js";
 import { PatchError } from "./patch-error.js";
@@ -12,165 +12,137 @@ export const jsonPatchOperationsMax = 10_000;
 const copiedBytesMax = 3 * 1024 * 1024;
 
 interface Operation {
-  readonly op: string;
-  readonly path: string;
-  readonly from: string | undefined;
-  readonly hasValue: boolean;
-  readonly value: JSONValue;
+  readonly op?: string | null;
+  readonly path?: string | null;
+  readonly from?: string | null;
+  readonly value?: JSONValue;
+}
+
+/** The last segment of a path, and what it is looked up in. */
+interface Place {
+  readonly container: JSONValue[] | JSONObject;
+  readonly key: string;
 }
 
 /** The patched document; `document` is left alone. Throws PatchError. */
 export function applyJSONPatch(document: JSONValue, patch: JSONValue): JSONValue {
-  const operations = decodeOperations(patch);
-  let result = cloneJSON(document);
   let copiedBytes = 0;
-  for (const operation of operations) {
-    if (operation.op === "copy") copiedBytes += stringifyExactJSON(read(result, operation.from, "copy")).length;
-    if (copiedBytes > copiedBytesMax)
-      throw inapplicable(
-        `Unable to complete the copy, the accumulated size increase of copy is ${copiedBytes}, exceeding the limit ${copiedBytesMax}`,
-      );
-    result = applyOperation(result, operation);
-  }
-  return result;
+  const copy = (value: JSONValue): JSONValue => {
+    copiedBytes += stringifyExactJSON(value).length;
+    if (copiedBytes <= copiedBytesMax) return cloneJSON(value);
+    return fail(
+      `Unable to complete the copy, the accumulated size increase of copy is ${copiedBytes}, exceeding the limit ${copiedBytesMax}`,
+    );
+  };
+  return decodeOperations(patch ?? []).reduce<JSONValue>(
+    (result, operation) => applyOperation(result, operation, copy),
+    cloneJSON(document),
+  );
 }
 
 function decodeOperations(patch: JSONValue): Operation[] {
-  if (!Array.isArray(patch)) {
-    const what = isJSONObject(patch) ? "object" : typeof patch;
-    throw new PatchError("MALFORMED", `error decoding patch: json: cannot unmarshal ${what} into Go value of type []handlers.jsonPatchOp`);
-  }
+  const malformed = (value: JSONValue, target: string): PatchError => {
+    const type = Array.isArray(value) ? "array" : (typeof value).replace("boolean", "bool").replace("bigint", "number");
+    return new PatchError("MALFORMED", `error decoding patch: json: cannot unmarshal ${type} into Go ${target}`);
+  };
+  if (!Array.isArray(patch)) throw malformed(patch, "value of type []handlers.jsonPatchOp");
   if (patch.length > jsonPatchOperationsMax) {
     throw new PatchError("TOO_LARGE", `The allowed maximum operations in a JSON patch is ${jsonPatchOperationsMax}, got ${patch.length}`);
   }
   return patch.map((item) => {
-    if (!isJSONObject(item)) throw new PatchError("MALFORMED", "json: cannot unmarshal value into Go value of type jsonpatch.Operation");
-    const { op, path, from } = item;
-    return {
-      op: typeof op === "string" ? op : "unknown",
-      path: typeof path === "string" ? path : "unknown",
-      from: typeof from === "string" ? from : undefined,
-      hasValue: Object.hasOwn(item, "value"),
-      value: item["value"] ?? null,
-    };
+    if (item === null) return {};
+    if (!isJSONObject(item)) throw malformed(item, "value of type handlers.jsonPatchOp");
+    for (const key of ["op", "path", "from"]) {
+      const text = item[key] ?? "";
+      if (typeof text !== "string") throw malformed(text, `struct field jsonPatchOp.${key} of type string`);
+    }
+    return item as Operation;
   });
 }
 
-function applyOperation(document: JSONValue, operation: Operation): JSONValue {
-  const { op, path } = operation;
-  switch (op) {
-    case "add":
-      return add(document, path, cloneJSON(operation.value));
-    case "remove":
-      return remove(document, path);
-    case "replace":
-      return replace(document, path, cloneJSON(operation.value));
-    case "move": {
-      const value = read(document, operation.from, "move");
-      return add(remove(document, operation.from ?? ""), path, value);
-    }
-    case "copy":
-      return add(document, path, cloneJSON(read(document, operation.from, "copy")));
-    case "test":
-      test(document, operation);
-      return document;
-    default:
-      throw new PatchError("INAPPLICABLE", `Unexpected kind: ${op}`);
+function applyOperation(document: JSONValue, operation: Operation, copy: (value: JSONValue) => JSONValue): JSONValue {
+  const op = operation.op ?? "unknown";
+  if (!/^(add|remove|replace|move|copy|test)$/.test(op)) fail(`Unexpected kind: ${op}`);
+  const pointer = (name: "path" | "from"): string => {
+    const detail = name === "from" ? "operation, missing from field: " : /add|remove|copy/.test(op) ? "" : "operation missing path field: ";
+    return operation[name] ?? fail(`${op} operation failed to decode ${name}: ${detail}missing value`);
+  };
+  const find = (path: string, lack: string): Place =>
+    locate(document, path) ?? fail(`${op} operation does not apply: ${lack}: missing value`);
+  if (op === "move" || op === "copy") {
+    const from = pointer("from");
+    const source = find(from, `doc is missing from path: ${from}`);
+    const moved =
+      op === "move" ? remove(source, `error in move for path: '${source.key}'`) : read(source, `error in copy for from: '${from}'`);
+    const path = pointer("path");
+    const target = find(path, `doc is missing destination path: ${path}`);
+    if (op === "move") add(target, moved, `error in move for path: '${path}'`);
+    else add(target, copy(moved), "error while adding value during copy");
+    return document;
   }
+  const [path, value] = [pointer("path"), cloneJSON(operation.value ?? null)];
+  const context = `error in ${op} for path: '${path}'`;
+  if (op === "add") add(find(path, `doc is missing path: "${path}"`), value, context);
+  else if (op === "remove") remove(find(path, `doc is missing path: "${path}"`), context);
+  else if (op === "test") {
+    const actual = path === "" ? document : read(find(path, `is missing path: ${path}`), context);
+    if (!equalJSON(actual, value)) throw new PatchError("TEST_FAILED", `testing value ${path} failed: test failed`);
+  } else if (path === "") {
+    return typeof value === "object" && value !== null ? value : fail("replace operation value must be object or array");
+  } else {
+    const { container, key } = find(path, `doc is missing path: ${path}`);
+    if (!Array.isArray(container)) setKey(container, key, value);
+    else if (child(container, key) !== undefined) container.splice(Number(key), 1, value);
+    else fail(`replace operation does not apply: doc is missing key: ${path}: missing value`);
+  }
+  return document;
 }
 
-/** The path's container and last segment. Undefined when a step on the way does not exist. */
-function locate(document: JSONValue, path: string): { container: JSONValue[] | Record<string, JSONValue>; key: string } | undefined {
-  const segments = path.split("/");
-  if (segments.length < 2) return undefined;
-  const key = unescapeSegment(segments.at(-1) ?? "");
-  let node: JSONValue | undefined = document;
-  for (const segment of segments.slice(1, -1)) {
-    node = child(node, unescapeSegment(segment));
-    if (node === undefined) return undefined;
-  }
-  return Array.isArray(node) || isJSONObject(node) ? { container: node, key } : undefined;
+/** Undefined when a step on the way does not exist. */
+function locate(document: JSONValue, path: string): Place | undefined {
+  const [, ...keys] = path.split("/").map((segment) => segment.replaceAll("~1", "/").replaceAll("~0", "~"));
+  const key = keys.pop();
+  const container = keys.reduce<JSONValue | undefined>(child, document);
+  return key !== undefined && typeof container === "object" && container !== null ? { container, key } : undefined;
 }
+
+const isIndex = (key: string): boolean => /^[-+]?[0-9]+$/.test(key);
 
 function child(node: JSONValue | undefined, key: string): JSONValue | undefined {
-  if (Array.isArray(node)) return /^(0|-?[1-9][0-9]*)$/.test(key) ? node.at(Number(key)) : undefined;
-  return isJSONObject(node) && Object.hasOwn(node, key) ? node[key] : undefined;
+  if (Array.isArray(node)) return isIndex(key) ? node.at(Number(key)) : undefined;
+  return isJSONObject(node) ? ownValue(node, key) : undefined;
 }
 
-function unescapeSegment(segment: string): string {
-  return segment.replaceAll("~1", "/").replaceAll("~0", "~");
+function positionOf(key: string, places: number, context: string): number {
+  if (!isIndex(key)) fail(`${context}: strconv.Atoi: parsing ${JSON.stringify(key)}: invalid syntax`);
+  const index = Number(key);
+  if (index >= places || index < -places) fail(`${context}: Unable to access invalid index: ${index}: invalid index referenced`);
+  return index < 0 ? index + places : index;
 }
 
-function add(document: JSONValue, path: string, value: JSONValue): JSONValue {
-  const place = locate(document, path);
-  if (place === undefined) throw inapplicable(`add operation does not apply: doc is missing path: "${path}": missing value`);
-  const { container, key } = place;
-  if (!Array.isArray(container)) {
-    setKey(container, key, value);
-  } else if (key === "-") {
-    container.push(value);
-  } else {
-    const position = Number(key) < 0 ? container.length + 1 + Number(key) : Number(key);
-    if (!/^-?[0-9]+$/.test(key)) throw inapplicable(`error in add for path: '${path}': value was not a proper array index: '${key}'`);
-    if (position < 0 || position > container.length)
-      throw inapplicable(`error in add for path: '${path}': Unable to access invalid index: ${key}: invalid index referenced`);
-    container.splice(position, 0, value);
+function read({ container, key }: Place, context: string): JSONValue {
+  return (Array.isArray(container) ? container[positionOf(key, container.length, context)] : ownValue(container, key)) ?? null;
+}
+
+function add({ container, key }: Place, value: JSONValue, context: string): void {
+  if (!Array.isArray(container)) setKey(container, key, value);
+  else if (key === "-") container.push(value);
+  else {
+    const where = isIndex(key) ? context : `${context}: value was not a proper array index: '${key}'`;
+    container.splice(positionOf(key, container.length + 1, where), 0, value);
   }
-  return document;
 }
 
-function remove(document: JSONValue, path: string): JSONValue {
-  const place = locate(document, path);
-  if (place === undefined) throw inapplicable(`remove operation does not apply: doc is missing path: "${path}": missing value`);
+/** Returns what was there. */
+function remove(place: Place, context: string): JSONValue {
   const { container, key } = place;
-  if (Array.isArray(container)) {
-    if (child(container, key) === undefined)
-      throw inapplicable(`error in remove for path: '${path}': Unable to access invalid index: ${key}: invalid index referenced`);
-    container.splice(Number(key), 1);
-  } else {
-    if (!Object.hasOwn(container, key))
-      throw inapplicable(`error in remove for path: '${path}': Unable to remove nonexistent key: ${key}: missing value`);
-    delete container[key];
-  }
-  return document;
-}
-
-function replace(document: JSONValue, path: string, value: JSONValue): JSONValue {
-  if (path === "") {
-    if (typeof value !== "object") throw inapplicable("replace operation value must be object or array");
-    return value;
-  }
-  const place = locate(document, path);
-  if (place === undefined) throw inapplicable(`replace operation does not apply: doc is missing path: ${path}: missing value`);
-  const { container, key } = place;
-  if (Array.isArray(container) && child(container, key) === undefined)
-    throw inapplicable(`replace operation does not apply: doc is missing key: ${path}: missing value`);
-  if (Array.isArray(container)) container.splice(Number(key), 1, value);
-  else setKey(container, key, value);
-  return document;
-}
-
-function read(document: JSONValue, from: string | undefined, op: string): JSONValue {
-  const place = from === undefined ? undefined : locate(document, from);
-  const value = place && (child(place.container, place.key) ?? (Array.isArray(place.container) ? undefined : null));
-  if (value === undefined)
-    throw inapplicable(`${op} operation does not apply: doc is missing from path: ${from ?? "unknown"}: missing value`);
+  const value = read(place, context);
+  if (Array.isArray(container)) container.splice(Number(key), 1);
+  else if (Object.hasOwn(container, key)) delete container[key];
+  else fail(`${context}: Unable to remove nonexistent key: ${key}: missing value`);
   return value;
 }
 
-function test(document: JSONValue, operation: Operation): void {
-  const place = operation.path === "" ? undefined : locate(document, operation.path);
-  const actual = operation.path === "" ? document : place === undefined ? undefined : child(place.container, place.key);
-  // A test for null passes where nothing is: there is no other way to test for absence.
-  const equal = actual === undefined ? operation.value === null : strictEqual(actual, operation.value);
-  if (!equal) throw new PatchError("TEST_FAILED", `testing value ${operation.path} failed: test failed`);
-}
-
-function strictEqual(a: JSONValue, b: JSONValue): boolean {
-  if (Array.isArray(a) !== Array.isArray(b) || (a === null) !== (b === null)) return false;
-  return semanticEqual(a, b);
-}
-
-function inapplicable(message: string): PatchError {
-  return new PatchError("INAPPLICABLE", message);
+function fail(message: string): never {
+  throw new PatchError("INAPPLICABLE", message);
 }

@@ -42,7 +42,7 @@ describe("applyMergePatch()", () => {
     const patch = documentOf(3, fc.oneof(scalar, fc.constant(null)));
     fc.assert(
       fc.property(documentOf(3, scalar), patch, (document, change) =>
-        expect(text(applyMergePatch(document, change))).toBe(text(twin(document, change))),
+        expect(text(applyMergePatch(document, change, "rfc"))).toBe(text(twin(document, change))),
       ),
       { seed: 1, numRuns: 500 },
     );
@@ -165,6 +165,7 @@ describe("applyStrategicMergePatch()", () => {
     for (const change of patch) {
       const merged = { ...byName.get(change.name), ...change };
       if (change.$patch === "delete") byName.delete(change.name);
+      else if (!byName.has(change.name)) byName.set(change.name, change);
       else byName.set(change.name, Object.fromEntries(Object.entries(merged).filter(([, value]) => value !== null)) as Item);
     }
     return byName;
@@ -190,6 +191,8 @@ describe("applyStrategicMergePatch()", () => {
   it("puts what $setElementOrder names in that order", () => {
     fc.assert(
       fc.property(items, changes, fc.shuffledSubarray<string>(["a", "b", "c", "d", "e"], { minLength: 5 }), (live, patch, order) => {
+        // An order for two empty lists is refused.
+        fc.pre(live.length + patch.length > 0);
         const ordered = [...patch].sort((a, b) => order.indexOf(a.name) - order.indexOf(b.name));
         const result = merged(live, ordered, { "$setElementOrder/items": order.map((given) => ({ name: given })) });
         expect(result.map((given) => given.name)).toEqual(order.filter((given) => twin(live, patch).has(given)));

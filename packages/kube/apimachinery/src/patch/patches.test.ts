@@ -107,6 +107,43 @@ describe("applyStrategicMergePatch()", () => {
     });
   });
 
+  const [a, b, c] = [{ name: "a" }, { name: "b" }, { name: "c" }];
+  const order = "$setElementOrder/containers";
+
+  it.each<[string, JSONValue[], JSONObject, JSONValue[]]>([
+    ["puts an item that takes a deleted one's room last", [a, b], { [order]: [c], containers: [c, { ...b, $patch: "delete" }] }, [a, c]],
+    ["takes any items with an empty order", [a], { [order]: [], containers: [b, c] }, [a, c, b]],
+    ["groups the duplicates of a replacement", [c], { containers: [a, b, a, { $patch: "replace" }] }, [a, a, b]],
+    [
+      "adds an item as it is",
+      [a],
+      { containers: [{ ...b, env: [{ ...c, $patch: "delete" }] }] },
+      [{ ...b, env: [{ ...c, $patch: "delete" }] }, a],
+    ],
+  ])("%s", (_, containers, spec, expected) => {
+    expect(apply({ spec: { containers } }, { spec })).toEqual({ spec: { containers: expected } });
+  });
+
+  it.each<[JSONObject, number, string]>([
+    [{ $patch: "merge" }, 500, "unknown patch type: merge in map: map[$patch:merge]"],
+    [{ [order]: [a], containers: null }, 500, "expected a []interface {}, but received a %!s(<nil>)"],
+    [{ [order]: [{}] }, 500, "map: map[] does not contain declared merge key: name"],
+    [{ containers: ["a"] }, 500, "list element types are not identical: [[map[name:a]] [a]]"],
+    [{ "$setElementOrder/args": [], args: [] }, 500, "no elements in any of the given slices"],
+    [{ $setElementOrder: [] }, 400, "invalid patch format of setElementOrder list"],
+    [{ $deleteFromPrimitiveList: [] }, 400, "invalid patch format of primitive list"],
+    [{ $retainKeys: [], $other: 1 }, 400, "invalid patch format of retainKeys"],
+  ])("refuses %j with %d", (spec, code, message) => {
+    const status = (): unknown => {
+      try {
+        return apply({ spec: { containers: [a] } }, { spec });
+      } catch (error) {
+        return patchErrorToStatus(error as PatchError).status;
+      }
+    };
+    expect(status()).toMatchObject({ code, message });
+  });
+
   it("replaces objects whose strategy is replace", () => {
     expect(apply({ spec: { selector: { a: 1 } } }, { spec: { selector: { b: 2 } } })).toEqual({ spec: { selector: { b: 2 } } });
   });
@@ -153,6 +190,11 @@ describe("applyJSONPatch()", () => {
     [[{ op: "remove", path: "/x" }], "error in remove for path: '/x': Unable to remove nonexistent key: x: missing value"],
     [[{ op: "replace", path: "/x/y", value: 1 }], "replace operation does not apply: doc is missing path: /x/y: missing value"],
     [[{ op: "add", path: "/x/y", value: 1 }], 'add operation does not apply: doc is missing path: "/x/y": missing value'],
+    [[{ op: "test", path: "/x/y", value: null }], "test operation does not apply: is missing path: /x/y: missing value"],
+    [[{ op: "test", path: "", value: { a: 1, b: [] } }], "testing value  failed: test failed"],
+    [[{ op: "move", from: "/x", path: "/y" }], "error in move for path: 'x': Unable to remove nonexistent key: x: missing value"],
+    [[{ op: "add", path: 1 }], "cannot unmarshal number into Go struct field jsonPatchOp.path of type string"],
+    [[null], "Unexpected kind: unknown"],
     [[{ op: "jump", path: "/x" }], "Unexpected kind: jump"],
   ] as [JSONValue, string][])("refuses %j", (patch, message) => {
     expect(() => applyJSONPatch({ a: 1 }, patch)).toThrow(message);
@@ -167,6 +209,12 @@ describe("applyJSONPatch()", () => {
     ];
     expect(applyJSONPatch({ a: [1, 2, 3] }, patch)).toEqual({ a: [7, 2, 9], b: 1 });
     expect(() => applyJSONPatch({ a: [1] }, [{ op: "replace", path: "/a/-2", value: 0 }])).toThrow("missing key");
+  });
+
+  it("reads an index with a sign or leading zeros, and finds no null past the end", () => {
+    const removals = ["/00", "/+1"].map((path) => ({ op: "remove", path }));
+    expect(applyJSONPatch([1, 2, 3], removals)).toEqual([2]);
+    expect(() => applyJSONPatch([], [{ op: "test", path: "/0", value: null }])).toThrow("Unable to access invalid index: 0");
   });
 
   it("ends a patch that doubles the document again and again", () => {
@@ -190,12 +238,18 @@ describe("applyMergePatch()", () => {
     expect(applyMergePatch({ a: [1] }, { a: [2], b: { c: null } })).toEqual({ a: [2], b: {} });
   });
 
+  it("takes nulls out of the objects of a list, unless the list replaces an object", () => {
+    const list = [{ x: null }, null];
+    expect(applyMergePatch({ a: [], b: {} }, { a: list, b: list })).toEqual({ a: [{}, null], b: list });
+    expect(applyMergePatch({}, { a: list }, "rfc")).toEqual({ a: list });
+  });
+
   it("is idempotent", () => {
     const json = fc.object({ maxDepth: 3, values: [fc.string(), fc.integer(), fc.constant(null)] }) as fc.Arbitrary<JSONObject>;
     fc.assert(
       fc.property(json, json, (document, patch) => {
-        const once = applyMergePatch(document, patch);
-        expect(applyMergePatch(once, patch)).toEqual(once);
+        const once = applyMergePatch(document, patch, "rfc");
+        expect(applyMergePatch(once, patch, "rfc")).toEqual(once);
       }),
     );
   });

@@ -14,6 +14,7 @@ export function patchSchemaOf(schema: StructSchema): PatchSchema {
 function createPatchSchema(schema: StructSchema): PatchSchema {
   const fields = new Map<string, PatchField>();
   return {
+    name: schema.goName,
     field(name) {
       let view = fields.get(name);
       const field = schema.byName.get(name);

@@ -81,7 +81,7 @@ const parseExactly = (json: string): JSONValue =>
 function patchJSON(body: Uint8Array, patch: string): Uint8Array {
   try {
     JSON.parse(decodeUTF8(body)); // `parseExactly` accepts numbers that JSON does not.
-    const patched = JSON.stringify(applyMergePatch(parseExactly(decodeUTF8(body)), parseExactly(patch)));
+    const patched = JSON.stringify(applyMergePatch(parseExactly(decodeUTF8(body)), parseExactly(patch), "rfc"));
     return encodeUTF8(patched.replace(/"\\u0000#([\d.eE+-]+)"/g, "$1"));
   } catch {
     return body;

@@ -28,7 +28,11 @@ export async function migrateToServerSide(api: Api, target: Target, manager: str
   const heir = managedFields.find((entry) => entry.manager === manager && entry.operation === "Apply" && !entry.subresource);
   const entries = managedFields.flatMap((entry): object[] => {
     if (isClientSide(entry)) return heir === undefined ? [{ ...entry, manager, operation: "Apply" }] : [];
-    return [entry === heir ? { ...entry, fieldsV1: inherited.reduce(applyMergePatch, entry.fieldsV1 as JSONValue) } : entry];
+    return [
+      entry === heir
+        ? { ...entry, fieldsV1: inherited.reduce<JSONValue>((all, fields) => applyMergePatch(all, fields), entry.fieldsV1 as JSONValue) }
+        : entry,
+    ];
   });
   await api.patch(target, "merge", { metadata: { managedFields: entries, resourceVersion } }, {});
   return true;

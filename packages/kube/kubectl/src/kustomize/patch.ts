@@ -69,7 +69,18 @@ function matches({ object: { apiVersion = "", kind = "", metadata }, formerNames
 /** The kind, name and namespace of a patch only select its target. */
 function merge(object: KubeObject, { apiVersion: _version, kind: _kind, ...patch }: KubeObject): KubeObject {
   const { name: _name, namespace: _namespace, ...metadata } = patch.metadata ?? {};
-  const [original, changes] = [object as JSONObject, { ...patch, metadata } as unknown as JSONObject];
   const schema = schemaOf(object);
-  return (schema ? applyStrategicMergePatch(original, changes, patchSchemaOf(schema)) : applyMergePatch(original, changes)) as KubeObject;
+  // Unlike the API, kustomize takes `$patch: merge` for the default, and leaves no directive or null in what it adds.
+  const changes = JSON.parse(JSON.stringify({ ...patch, metadata }), (key, value) =>
+    key === "$patch" && value === "merge" ? undefined : value,
+  );
+  if (!schema) return applyMergePatch(object as JSONObject, changes, "rfc") as KubeObject;
+  return tidy(applyStrategicMergePatch(object as JSONObject, changes, patchSchemaOf(schema))) as KubeObject;
+}
+
+function tidy(value: unknown): unknown {
+  const isContent = (item: unknown): boolean => item !== null && !Object.hasOwn(Object(item), "$patch");
+  if (Array.isArray(value)) return value.filter(isContent).map(tidy);
+  if (typeof value !== "object" || value === null) return value;
+  return Object.fromEntries(Object.entries(value).flatMap(([key, item]) => (isContent(item) ? [[key, tidy(item)]] : [])));
 }
