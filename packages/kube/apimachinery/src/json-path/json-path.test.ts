@@ -29,12 +29,26 @@ describe("compileJSONPath()", () => {
     ['.status.conditions[?(@.type=="Ready")].status', ["True"]],
     [".status.conditions[?(@.type == 'Issuing')].status", ["False"]],
     ['.status.conditions[?(@.type=="Gone")].status', []],
+    [".spec.ports[1:9].port", []],
+    [".spec.ports[0,7].port", []],
+    [".spec.ports[].port", [80]],
+    [".metadata.labels[*]", []],
+    [".spec.replicas.", []],
+    [".spec .replicas ", [3]],
+    [".spec.replicas}/{.status", [3]],
+    [".spec.ports[?(@.port!='80')].port", []],
+    [".spec.ports[?(@.port>=80.5)].port", []],
+    ["a b", []],
     ["..port", [80, 8080, 9090]],
   ])("%s", (path, expected) => {
     expect(compileJSONPath(path)(object)).toEqual(expected);
   });
 
-  it.each([".a[", ".a[x]", ".a[?(@.b==)]", "a b", '.a[?(@.b=="c"'])("refuses %s", (path) => {
+  it("tells a caller that asks why a query failed", () => {
+    expect(compileJSONPath(".spec.ports[3]", ({ message }) => [message])(object)).toEqual(["array index out of bounds: index 3, length 3"]);
+  });
+
+  it.each([".a[", ".a[x]", ".a[?(@.b==)]", '.a["b"]', ".a[-]", ".a..*", '.a[?(@.b=="c"'])("refuses %s", (path) => {
     expect(() => compileJSONPath(path)).toThrow(JSONPathError);
   });
 });

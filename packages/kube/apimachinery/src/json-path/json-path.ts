@@ -1,9 +1,10 @@
-// JSONPath as printer columns and selectable fields of custom resources use it: `.spec.x`, `.a['b.c']`, `.items[0]`, `[1:3]`, `[*]`,
+// JSONPath as printer columns and selectable fields of custom resources use it: `.spec.x`, `.a['b']`, `.items[0]`, `[1:3]`, `[*]`,
 // `..name`, `.status.conditions[?(@.type=="Ready")].status`.
 //
-// J1. What is missing gives no result; only a path that cannot be read is an error.
+// J1. A missing key gives no result. A step that does not fit a value, such as an index past the end, fails the whole query.
 // J2. Results share their content with the object.
 // Source: k8s.io/client-go util/jsonpath (without its templates: range, text around the path).
+import { goTypeOf } from "../meta/go-value.js";
 import { isJSONObject, ownValue } from "../meta/json.js";
 
 export class JSONPathError extends Error {
@@ -15,151 +16,122 @@ export type JSONPathQuery = (root: unknown) => unknown[];
 
 type Step = (values: readonly unknown[]) => unknown[];
 
-/** Throws JSONPathError. A leading `$` or `@` stands for the object itself. */
-export function compileJSONPath(path: string): JSONPathQuery {
-  const steps = new PathReader(path).steps();
-  return (root) => steps.reduce<unknown[]>((values, step) => step(values), [root]);
-}
-
-class PathReader {
-  #at = 0;
-
-  constructor(private readonly text: string) {}
-
-  steps(): Step[] {
-    const steps: Step[] = [];
-    if (this.text[0] === "$" || this.text[0] === "@") this.#at = 1;
-    while (this.#at < this.text.length) {
-      if (this.text.startsWith("..", this.#at)) {
-        this.#at += 2;
-        steps.push((values) => values.flatMap(descendants));
-        if (/[\w*]/.test(this.text[this.#at] ?? "")) steps.push(this.#field());
-      } else if (this.text[this.#at] === ".") {
-        this.#at += 1;
-        // A dot alone, at the end, is the object itself.
-        if (this.#at < this.text.length) steps.push(this.#field());
-      } else if (this.text[this.#at] === "[") {
-        steps.push(this.text.startsWith("[?(", this.#at) ? this.#filter() : this.#brackets());
-      } else {
-        throw new JSONPathError(`unrecognized character in path: ${JSON.stringify(this.text[this.#at])}`);
-      }
+/** Throws JSONPathError for a path that cannot be read. `onFailure` gives the results of a query that fails. */
+export function compileJSONPath(path: string, onFailure: (error: JSONPathError) => unknown[] = () => []): JSONPathQuery {
+  const step = parse(path);
+  return (root) => {
+    try {
+      return step([root]);
+    } catch (error) {
+      if (error instanceof JSONPathError) return onFailure(error);
+      throw error;
     }
-    return steps;
-  }
-
-  /** Ends before an unescaped separator. */
-  #field(): Step {
-    const [raw] = /^(?:\\.|[^\\\s.,[\]$@{}])*/.exec(this.text.slice(this.#at)) ?? [""];
-    this.#at += raw.length;
-    return raw === "*" ? (values) => values.flatMap(children) : fieldStep(raw.replaceAll("\\", ""));
-  }
-
-  #brackets(): Step {
-    const end = this.text.indexOf("]", this.#at);
-    if (end < 0) throw new JSONPathError("unterminated array");
-    const parts = this.text
-      .slice(this.#at + 1, end)
-      .split(",")
-      .map((part) => bracketStep(part.trim()));
-    this.#at = end + 1;
-    return parts.length === 1 ? (parts[0] as Step) : (values) => parts.flatMap((part) => part(values));
-  }
-
-  #filter(): Step {
-    const start = this.#at + 3;
-    const end = endOfFilter(this.text, start);
-    this.#at = end + 2;
-    const expression = this.text.slice(start, end);
-    const match = /^([^!<>=]+)([!<>=]+)(.+)$/.exec(expression);
-    const left = operand(match?.[1] ?? expression);
-    const elements = (values: readonly unknown[]): unknown[] =>
-      values.flatMap((value) => (Array.isArray(value) ? (value as unknown[]) : []));
-    if (match === null) return (values) => elements(values).filter((element) => left(element).length > 0);
-    const compare = comparisons[match[2] as string];
-    if (compare === undefined) throw new JSONPathError(`unrecognized filter operator ${match[2]}`);
-    const right = operand(match[3] as string);
-    return (values) =>
-      elements(values).filter((element) => {
-        const [a, b] = [left(element), right(element)];
-        return a.length === 1 && b.length === 1 && compare(a[0], b[0]);
-      });
-  }
+  };
 }
 
-/** The bracket that closes the filter, past whatever is quoted. */
-function endOfFilter(text: string, start: number): number {
-  let quote: string | undefined;
-  for (let at = start; at < text.length; at += 1) {
-    const char = text[at] as string;
-    if (char === "\\") at += 1;
-    else if (quote !== undefined) quote = char === quote ? undefined : quote;
-    else if (char === '"' || char === "'") quote = char;
-    else if (char === ")" && text[at + 1] === "]") return at;
+function fail(message: string): never {
+  throw new JSONPathError(message);
+}
+
+/** The first pattern that matches reads the next step. */
+const grammar: readonly (readonly [RegExp, (text: string) => Step])[] = [
+  // `$` and `@` stand for the current values, and a brace ends the path.
+  [/^(?:[ $@]|\}.*)/s, () => (values) => [...values]],
+  [/^\.\.[ $@]*\.\./, () => fail("invalid multiple recursive descent")],
+  // Before a name, the second dot also begins that name's step.
+  [/^\.(?=\.[\p{L}\d_])|^\.\./u, () => (values) => values.flatMap(descendants)],
+  [/^\.((?:\\.|[^\\ \t\r\n.,[\]$@{}])*)/, fieldStep],
+  [/^\[\?\(([^"'\n)]*(?:(["'])(?:(?!\2).|(?<=\\)\2)*(?<!\\)\2[^\n)]*)?)\)\]/, filterStep],
+  [/^\[\?\(/, () => fail("unterminated filter")],
+  [/^\[([^\]\n]*)\]/, bracketStep],
+  [/^\[/, () => fail("unterminated array")],
+  [/^((["']).*?(?<!\\)\2)/, (text) => constant(text.slice(1, -1).replace(/\\(.)/g, "$1"))],
+  [/^([-+\d][\d.]*)/, (text) => constant(Number.isNaN(Number(text)) ? fail(`cannot parse number ${text}`) : Number(text))],
+  [
+    /^([\p{L}_][^ \t\r\n.,[\]$@{}]*)/u,
+    (name) => (name === "true" || name === "false" ? constant(name === "true") : () => fail(`unrecognized identifier ${name}`)),
+  ],
+];
+
+function parse(path: string): Step {
+  const steps: Step[] = [];
+  for (let rest = path; rest !== "";) {
+    const [pattern, read] = grammar.find(([known]) => known.test(rest)) ?? fail(`unrecognized character in action: '${rest[0]}'`);
+    const [all = "", text = ""] = pattern.exec(rest) ?? [];
+    steps.push(read(text));
+    rest = rest.slice(all.length);
   }
-  throw new JSONPathError("unterminated filter");
+  return (values) => steps.reduce<unknown[]>((found, step) => step(found), [...values]);
 }
 
-function operand(source: string): JSONPathQuery {
-  const text = source.trim();
-  if (text.startsWith("@") || text.startsWith("$") || text.startsWith(".")) return compileJSONPath(text);
-  const quoted = /^(["'])(.*)\1$/s.exec(text);
-  if (quoted !== null) return constant((quoted[2] as string).replace(/\\(.)/gs, "$1"));
-  if (text === "true" || text === "false") return constant(text === "true");
-  const number = Number(text);
-  if (text === "" || Number.isNaN(number)) throw new JSONPathError(`unrecognized identifier ${text}`);
-  return constant(number);
+function constant(value: unknown): Step {
+  return (values) => values.map(() => value);
 }
 
-function constant(value: unknown): JSONPathQuery {
-  return () => [value];
-}
-
-type Comparable = string | number;
-
-const comparisons: Readonly<Record<string, (a: unknown, b: unknown) => boolean>> = {
-  "==": (a, b) => a === b,
-  "!=": (a, b) => a !== b,
-  "<": (a, b) => typeof a === typeof b && (a as Comparable) < (b as Comparable),
-  "<=": (a, b) => typeof a === typeof b && (a as Comparable) <= (b as Comparable),
-  ">": (a, b) => typeof a === typeof b && (a as Comparable) > (b as Comparable),
-  ">=": (a, b) => typeof a === typeof b && (a as Comparable) >= (b as Comparable),
-};
-
-function fieldStep(name: string): Step {
+function fieldStep(text: string): Step {
+  if (text === "*") return (values) => values.flatMap(children);
+  const name = text.replaceAll("\\", "");
   return (values) =>
-    values.flatMap((value) => {
-      const found = isJSONObject(value) ? ownValue(value, name) : undefined;
-      return found === undefined ? [] : [found];
-    });
+    values.map((value) => (isJSONObject(value) ? ownValue(value, name) : undefined)).filter((found) => found !== undefined);
 }
 
 function bracketStep(text: string): Step {
-  if (text === "*") return (values) => values.flatMap(children);
-  const key = /^'([^']*)'$|^"([^"]*)"$/.exec(text);
-  // Dots within the quotes lead on, unless they are escaped: so has the ecosystem's implementation it.
-  if (key !== null) return compileStep(`.${key[1] ?? key[2] ?? ""}`);
-  const slice = /^(-?\d*)(?::(-?\d*))?(?::(-?\d*))?$/.exec(text);
-  if (slice === null || text === "") throw new JSONPathError(`invalid array index ${text}`);
-  const [, first = "", last, step = ""] = slice;
-  const start = first === "" ? undefined : Number(first);
-  if (last === undefined) return (values) => values.flatMap((value) => (Array.isArray(value) ? value.slice(start).slice(0, 1) : []));
-  const every = step === "" ? 1 : Number(step);
-  if (every < 1) throw new JSONPathError(`step must be > 0 in ${text}`);
-  const end = last === "" ? undefined : Number(last);
-  return (values) =>
-    values.flatMap((value) => (Array.isArray(value) ? value.slice(start, end).filter((_, position) => position % every === 0) : []));
+  if (text.includes(",")) {
+    const parts = text.split(",").map((part) => bracketStep(part.trim()));
+    return (values) => parts.flatMap((part) => part(values));
+  }
+  // Dots within the quotes lead on, unless they are escaped.
+  if (/^'[^']*'$/.test(text)) return parse(`.${text.slice(1, -1)}`);
+  const [, first, last, every] =
+    /^(-?\d+)?(?::((?:-?\d+)?)(?::(-?\d+)?)?)?$/.exec(text === "*" ? ":" : text) ?? fail(`invalid array index ${text}`);
+  const slice = (list: unknown): unknown[] => {
+    if (list === null) return [];
+    if (!Array.isArray(list)) fail(`${goTypeOf(list)} is not array or slice`);
+    const { length } = list;
+    const position = (index = "0"): number => Number(index) + (Number(index) < 0 ? length : 0);
+    const start = position(first);
+    const end = last === undefined ? start + 1 : last === "" ? length : position(last);
+    if (start === end) return [];
+    const outside = start < 0 || start >= length ? start : end < 0 || end > length ? end - 1 : undefined;
+    if (outside !== undefined) fail(`array index out of bounds: index ${outside}, length ${length}`);
+    if (start > end) fail(`starting index ${start} is greater than ending index ${end}`);
+    if (Number(every) <= 0) fail("step must be > 0");
+    return list.slice(start, end).filter((_, i) => i % Number(every ?? 1) === 0);
+  };
+  return (values) => values.flatMap(slice);
 }
 
-function compileStep(path: string): Step {
-  const query = compileJSONPath(path);
-  return (values) => values.flatMap(query);
+function filterStep(expression: string): Step {
+  const [, left = expression, operator, right = ""] = /^([^!<>=]+)([!<>=]+)(.+)$/.exec(expression) ?? [];
+  const [lefts, rights] = [parse(left), parse(right)];
+  const passes = (element: unknown): boolean => {
+    const a = lefts([element]);
+    if (operator === undefined || a.length === 0) return a.length > 0;
+    const b = rights([element]);
+    if (a.length > 1 || b.length > 1) fail("can only compare one element at a time");
+    return b.length > 0 && compare(a[0], operator, b[0]);
+  };
+  return (values) =>
+    values.flatMap((list) => (Array.isArray(list) ? list.filter(passes) : fail("the value is not array or slice and cannot be filtered")));
+}
+
+/** Values compare only within their type, and whole numbers are a type of their own. */
+function compare(a: unknown, operator: string, b: unknown): boolean {
+  if (!/^([<>]=?|[=!]=)$/.test(operator)) fail(`unrecognized filter operator ${operator}`);
+  if (typeof a === "object" || typeof b === "object") fail("invalid type for comparison");
+  if (goTypeOf(a) !== goTypeOf(b)) fail("incompatible types for comparison");
+  const order = (a as number) < (b as number) ? "<" : (a as number) > (b as number) ? ">" : "=";
+  if (operator === "!=") return order !== "=";
+  if (typeof a === "boolean" && operator !== "==") fail("invalid type for comparison");
+  return operator.includes(order);
 }
 
 function children(value: unknown): unknown[] {
-  if (Array.isArray(value)) return value as unknown[];
-  return isJSONObject(value) ? Object.values(value) : [];
+  return typeof value === "object" && value !== null ? Object.values(value) : [];
 }
 
+/** The value and all below it, as far as they hold something. */
 function descendants(value: unknown): unknown[] {
-  return [value, ...children(value).flatMap(descendants)];
+  const below = children(value);
+  return below.length > 0 || (typeof value === "string" && value !== "") ? [value, ...below.flatMap(descendants)] : [];
 }

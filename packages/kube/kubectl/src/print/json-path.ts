@@ -47,19 +47,9 @@ function compileBlock(tokens: string[], isInRange: boolean): Template {
   return (value) => parts.map((part) => (typeof part === "string" ? part : part(value))).join("");
 }
 
-/** An index past the end is an error in a template, so that `{.items[0]...}` fails for an empty list. */
+/** A query that fails is an error in a template, as `{.items[0]...}` is for an empty list. */
 function compilePath(source: string): JSONPathQuery {
-  const path = source.replaceAll("[]", "[0]");
-  const query = compileJSONPath(path);
-  const indexes = [...(path.split("[?(")[0] ?? "").matchAll(/\[(-?\d+)\]/g)].map((match) => ({
-    index: Number(match[1]),
-    lists: compileJSONPath(path.slice(0, match.index)),
-  }));
-  return (value) => {
-    for (const { index, lists } of indexes)
-      for (const list of lists(value))
-        if (Array.isArray(list) && list.at(index) === undefined)
-          throw new Error(`error executing jsonpath "{${source}}": array index out of bounds: index ${index}, length ${list.length}`);
-    return query(value);
-  };
+  return compileJSONPath(source, ({ message }) => {
+    throw new Error(`error executing jsonpath "{${source}}": ${message}`);
+  });
 }
