@@ -19,7 +19,7 @@ export class QuantityValue extends CelObject {
 
 function quantityOf(text: string): QuantityValue {
   try {
-    return new QuantityValue(Quantity.parse(text), isWrittenWhole(text));
+    return new QuantityValue(Quantity.decode(text), isWrittenWhole(text));
   } catch (error) {
     if (error instanceof QuantityError) throw new CelError(error.message, { cause: error });
     throw error;

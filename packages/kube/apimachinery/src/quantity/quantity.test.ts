@@ -64,6 +64,12 @@ describe("Quantity", () => {
     }
   });
 
+  it("takes a unit without a number for 0 in objects", () => {
+    expect(["Gi", "m", "+", ".", "e3"].map(canonicalQuantity)).toEqual(["0", "0", "0", "0", "0"]);
+    for (const text of ["Pi", "e-10"]) expect(() => canonicalQuantity(text)).toThrow("unable to parse numeric part");
+    expect(() => Quantity.decode(" 1")).toThrow("must match");
+  });
+
   it("names the expected form", () => {
     expect(() => Quantity.parse("x")).toThrow(
       "quantities must match the regular expression '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$'",

@@ -43,16 +43,23 @@ export class Quantity {
 
   static readonly zero = new Quantity(0n, 0, "DecimalSI");
 
-  /** Throws QuantityError. JSON numbers are accepted as their text. */
+  /** For what people type: a unit without a number, such as `Gi`, is refused. Throws QuantityError. */
   static parse(input: string | number): Quantity {
-    const text = typeof input === "number" ? String(input) : input.trim();
+    const text = String(input).trim();
+    const quantity = Quantity.decode(text);
+    if (quantity.isZero() && !/^[+-]?\.?\d/.test(text)) throw new QuantityError("NUMERIC");
+    return quantity;
+  }
+
+  /** As the API reads a text: most units without a number mean 0. Throws QuantityError. */
+  static decode(text: string): Quantity {
     if (text === "") throw new QuantityError("FORMAT");
     const match = shape.exec(text);
     if (match === null) throw new QuantityError("FORMAT");
     const [, sign = "", whole = "", fraction = "", suffix = ""] = match;
     const unit = interpretSuffix(suffix);
     if (unit === undefined) throw new QuantityError("SUFFIX");
-    if (whole === "" && fraction === "") throw new QuantityError("NUMERIC");
+    if (whole + fraction === "" && (unit.exponent < finest || /^[PE]i/.test(suffix))) throw new QuantityError("NUMERIC");
     const digits = whole.replace(/^0+/, "") || "0";
     const kept = isPrintedAsWritten(digits, fraction, unit) ? text : undefined;
     let unscaled = BigInt(digits + fraction);
@@ -176,10 +183,10 @@ export class Quantity {
   }
 }
 
-/** The canonical text of a quantity's text. Throws QuantityError. */
+/** The canonical text of a quantity in an object. Throws QuantityError. */
 export function canonicalQuantity(input: string | number): string {
   if (typeof input === "string" && isPlainCanonical(input)) return input;
-  return Quantity.parse(input).toString();
+  return Quantity.decode(String(input).trim()).toString();
 }
 
 /** Small integers, and small multiples of m: most quantities of most objects, answered without arithmetic. */

@@ -1,4 +1,4 @@
-import { canonicalQuantity } from "@lenj/apimachinery";
+import { Quantity } from "@lenj/apimachinery";
 import { ApiError } from "@lenj/client";
 import type { corev1, rbacv1 } from "@lenj/proto/k8s";
 import { isEqual } from "../api/create-patch.js";
@@ -87,7 +87,10 @@ const resourceRequirements: Subcommand = {
       for (const container of chosenContainers(call, object))
         for (const side of ["requests", "limits"] as const)
           for (const [name, value] of Object.entries(parsePairs(flags.list(side), "resource")))
-            container.resources = { ...container.resources, [side]: { ...container.resources?.[side], [name]: canonicalQuantity(value) } };
+            container.resources = {
+              ...container.resources,
+              [side]: { ...container.resources?.[side], [name]: String(Quantity.parse(value)) },
+            };
     });
   },
 };
