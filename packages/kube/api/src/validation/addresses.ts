@@ -21,7 +21,8 @@ export function canonicalIP(value: string): string {
 
 /** Names that are addresses: one text for each address. Source: k8s.io/apimachinery pkg/util/validation IsValidIP. */
 export function nameIsIP(name: string): string[] {
-  if (!isIPv4(name) && !isIPv6(name)) return ["must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)"];
+  if (!isIPv4(name) && !isIPv6(name))
+    return [isLenientIP(name) ? "must not have leading 0s" : "must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)"];
   const canonical = canonicalIP(name);
   if (canonical.startsWith("::ffff:") && canonical.split(":").length === 5) return ["must not be an IPv4-mapped IPv6 address"];
   return canonical === name ? [] : [`must be in canonical form (${JSON.stringify(canonical)})`];
@@ -32,8 +33,8 @@ export const isLenientIP = (value: string): boolean => standardIP(value) !== und
 
 /** The address that older parsers read in a text: leading zeros are decimal, and an IPv4-mapped address is IPv4. */
 export function standardIP(value: string): string | undefined {
-  if (isIPv6(value)) return unmapped(canonicalIP(value));
   const address = withoutLeadingZeros(value);
+  if (isIPv6(address)) return unmapped(canonicalIP(address));
   return isIPv4(address) ? address : undefined;
 }
 
@@ -49,7 +50,7 @@ export function standardCIDR(value: string): string | undefined {
 /** Of a valid address or CIDR. */
 export const familyOf = (value: string): IPFamily => ((standardIP(value) ?? standardCIDR(value) ?? value).includes(":") ? "IPv6" : "IPv4");
 
-const withoutLeadingZeros = (value: string): string => value.replace(/(^|[./])0+(?=\d)/g, "$1");
+const withoutLeadingZeros = (value: string): string => value.replace(/\b0+(?=[\da-f])/gi, "");
 const isMapped = (value: string): boolean => isIPv6(value) && isIPv4(unmapped(canonicalIP(value)));
 
 export function checkIP(value: string, path: FieldPath): FieldError[] {
@@ -73,7 +74,7 @@ export function addressWarnings(value: string | undefined, path: FieldPath): str
   const [quoted, host] = [JSON.stringify(value), standardIP(address) ?? ""];
   const warnings: string[] = [];
   if (bits !== undefined && !standard.startsWith(`${host}/`)) {
-    const single = `${host}/${isIPv4(host) ? 32 : 128}`;
+    const single = `${host}/${standard.includes(":") ? 128 : 32}`;
     warnings.push(`${path}: CIDR value ${quoted} is ambiguous in this context (should be "${standard}" or "${single}"?)`);
   }
   if (isMapped(address) || !(bits === undefined ? isIPv6(value) : isCIDR(value))) {
@@ -139,7 +140,8 @@ export function checkStrictCIDR(value: string, path: FieldPath): FieldError[] {
 export function checkInterfaceAddress(value: string, path: FieldPath): FieldError[] {
   const lenient = isCIDR(value) ? value : withoutLeadingZeros(value);
   if (!isCIDR(lenient)) return [invalid(path, value, "must be a valid address in CIDR form, (e.g. 10.9.8.7/24 or 2001:db8::1/64)")];
-  const canonical = lenient.replace(/^[^/]*/, canonicalIP);
+  const [address = "", bits] = lenient.split("/");
+  const canonical = `${standardIP(address)}/${Number(bits) - (isMapped(address) && Number(bits) > 32 ? 96 : 0)}`;
   return canonical === value ? [] : [invalid(path, value, `must be in canonical form (${JSON.stringify(canonical)})`)];
 }
 

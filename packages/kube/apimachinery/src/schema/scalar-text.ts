@@ -5,7 +5,6 @@ import { SchemaError } from "./errors.js";
 
 const secondsLayout = "2006-01-02T15:04:05Z07:00";
 const microLayout = "2006-01-02T15:04:05.000000Z07:00";
-const rfc3339 = /^(\d{4})-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)(\.\d+)?(Z|[+-]\d\d:\d\d)$/;
 
 /** Any RFC 3339 time -> "2024-05-06T07:08:09Z". */
 export function canonicalTime(text: string): string {
@@ -35,73 +34,56 @@ export function parseTime(text: string): Moment {
 
 /** Whether it is RFC 3339. What else Date.parse accepts depends on the engine. */
 export function isTime(text: string): boolean {
-  return succeeds(() => parseTime(text));
+  return /T\d\d:[^,]*$/.test(text) && succeeds(() => parseTime(text));
 }
 
 export function parseMicroTime(text: string): Moment {
-  const fraction = rfc3339.exec(text)?.[7];
-  if (fraction?.length !== 7) {
-    const rest = text.replace(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d/, "");
-    throw timeError(text, microLayout, rest === text ? "2006" : ".000000", rest);
-  }
   return parseLayout(text, microLayout);
 }
 
+/** How the layout spells it, what it matches, and for a number its name and bounds. */
+type Piece = readonly [layout: string, pattern: RegExp, range?: readonly [name: string, min: number, max: number]];
+
+const toSeconds: readonly Piece[] = [
+  ["2006", /\d{4}/y],
+  ["-", /-/y],
+  ["01", /\d\d/y, ["month", 1, 12]],
+  ["-", /-/y],
+  ["02", /\d\d/y],
+  ["T", /T/y],
+  ["15", /\d\d?/y, ["hour", 0, 23]],
+  [":", /:/y],
+  ["04", /\d\d/y, ["minute", 0, 59]],
+  [":", /:/y],
+  ["05", /\d\d/y, ["second", 0, 59]],
+];
+
+/** Reads from the left, and names the first piece that is wrong. */
 function parseLayout(text: string, layout: string): Moment {
-  const match = rfc3339.exec(text);
-  if (match === null) throw timeError(text, layout, ...firstMismatch(text));
-  const [, year, month, day, hour, minute, second, fraction = "", zone = "Z"] = match as unknown as string[];
+  const wrong = (why: string): SchemaError => new SchemaError("TYPE_MISMATCH", `parsing time ${JSON.stringify(text)}${why}`);
+  let at = 0;
+  const take = ([spelling, pattern, range]: Piece): string => {
+    pattern.lastIndex = at;
+    const found = pattern.exec(text)?.[0];
+    if (found === undefined) throw wrong(` as "${layout}": cannot parse ${JSON.stringify(text.slice(at))} as "${spelling}"`);
+    if (range && (Number(found) < range[1] || Number(found) > range[2])) throw wrong(`: ${range[0]} out of range`);
+    at += found.length;
+    return found;
+  };
+  const [year = 0, , month = 0, , day = 0, , hour = 0, , minute = 0, , second = 0] = toSeconds.map(take).map(Number);
+  const fraction = take([".000000", layout === microLayout ? /[.,]\d{6}/y : /(?:[.,]\d+)?/y]);
+  const zone = take(["Z07:00", /Z|[+-]\d\d:\d\d/y]);
+  const [zoneHours, zoneMinutes] = [Number(zone.slice(1, 3)), Number(zone.slice(4))];
+  if (zoneHours > 24 || zoneMinutes > 60) throw wrong(`: time zone offset ${zoneMinutes > 60 ? "minute" : "hour"} out of range`);
+  if (at < text.length) throw wrong(`: extra text: ${JSON.stringify(text.slice(at))}`);
   const date = new Date(0);
-  date.setUTCFullYear(Number(year), Number(month) - 1, Number(day));
-  date.setUTCHours(Number(hour), Number(minute), Number(second));
-  if (Number(month) < 1 || Number(month) > 12) throw rangeError(text, "month");
-  if (Number(hour) > 23) throw rangeError(text, "hour");
-  if (Number(minute) > 59) throw rangeError(text, "minute");
-  if (Number(second) > 59) throw rangeError(text, "second");
-  if (date.getUTCDate() !== Number(day)) throw rangeError(text, "day");
-  const seconds = date.getTime() / 1000 - zoneOffsetSeconds(zone);
-  return { seconds, micros: fraction === "" ? 0 : Number(fraction.slice(1, 7).padEnd(6, "0")) };
-}
-
-/** Which piece of the layout fails first, and the text found there. */
-function firstMismatch(text: string): [expected: string, found: string] {
-  const pieces: [RegExp, string][] = [
-    [/^\d{4}/, "2006"],
-    [/^-/, "-"],
-    [/^\d\d/, "01"],
-    [/^-/, "-"],
-    [/^\d\d/, "02"],
-    [/^T/, "T"],
-    [/^\d\d/, "15"],
-    [/^:/, ":"],
-    [/^\d\d/, "04"],
-    [/^:/, ":"],
-    [/^\d\d(\.\d+)?/, "05"],
-    [/^(Z|[+-]\d\d:\d\d)/, "Z07:00"],
-  ];
-  let rest = text;
-  for (const [pattern, name] of pieces) {
-    const match = pattern.exec(rest);
-    if (match === null) return [name, rest];
-    rest = rest.slice(match[0].length);
-  }
-  return ["", rest];
-}
-
-function timeError(text: string, layout: string, expected: string, found: string): SchemaError {
-  const detail =
-    expected === "" ? `extra text: ${JSON.stringify(found)}` : `cannot parse ${JSON.stringify(found)} as ${JSON.stringify(expected)}`;
-  return new SchemaError("TYPE_MISMATCH", `parsing time ${JSON.stringify(text)} as ${JSON.stringify(layout)}: ${detail}`);
-}
-
-function rangeError(text: string, what: string): SchemaError {
-  return new SchemaError("TYPE_MISMATCH", `parsing time ${JSON.stringify(text)}: ${what} out of range`);
-}
-
-function zoneOffsetSeconds(zone: string): number {
-  if (zone === "Z") return 0;
-  const sign = zone.startsWith("-") ? -1 : 1;
-  return sign * (Number(zone.slice(1, 3)) * 3600 + Number(zone.slice(4, 6)) * 60);
+  date.setUTCFullYear(year, month - 1, day);
+  if (date.getUTCDate() !== day) throw wrong(": day out of range");
+  const offsetMinutes = (zone.startsWith("-") ? -1 : 1) * (zoneHours * 60 + zoneMinutes);
+  return {
+    seconds: date.getTime() / 1000 + hour * 3600 + (minute - offsetMinutes) * 60 + second,
+    micros: Number(fraction.slice(1, 7).padEnd(6, "0")),
+  };
 }
 
 let lastWritten = { seconds: 0, text: "1970-01-01T00:00:00Z" };
@@ -127,26 +109,24 @@ export function parseDurationNs(text: string): bigint {
 
 const base64Clean = /^[A-Za-z0-9+/]*={0,2}$/;
 
-/** Standard base64 with padding; line breaks are dropped. Anything else names the offending byte. */
+/** Standard base64 with padding; line breaks and the bits beyond the last byte are dropped. Anything else names the offending byte. */
 export function canonicalBase64(text: string): string {
   const clean = /[\r\n]/.test(text) ? text.replace(/[\r\n]/g, "") : text;
-  if (clean.length % 4 === 0 && base64Clean.test(clean)) return clean;
-  throw new SchemaError("TYPE_MISMATCH", `illegal base64 data at input byte ${illegalBase64At(clean)}`);
+  if (clean.length % 4 !== 0 || !base64Clean.test(clean))
+    throw new SchemaError("TYPE_MISMATCH", `illegal base64 data at input byte ${illegalBase64At(text)}`);
+  if (!clean.endsWith("=")) return clean;
+  const last = btoa(atob(clean.slice(-4)));
+  return clean.endsWith(last) ? clean : clean.slice(0, -4) + last;
 }
 
 function illegalBase64At(text: string): number {
-  for (let i = 0; i < text.length; i++) {
-    const isPadding = text[i] === "=";
-    if (isPadding) {
-      const position = i % 4;
-      if (position < 2) return i;
-      const expected = position === 2 ? 2 : 1;
-      if (text.length - i < expected) return text.length;
-      if (position === 2 && text[i + 1] !== "=") return i + 1;
-      return i + expected;
-    }
-    if (!/[A-Za-z0-9+/]/.test(text[i] as string)) return i;
-  }
+  const at = text.search(/[^A-Za-z0-9+/\r\n]|$/);
+  const begun = text.slice(0, at).replace(/[\r\n]/g, "").length % 4;
   // Cut short: the quantum that was begun is the one that fails.
-  return text.length - (text.length % 4);
+  if (at === text.length) return at - begun;
+  if (text[at] !== "=" || begun < 2) return at;
+  const [, first = "", second = ""] = /^(=[\r\n]*)(=[\r\n]*)?/.exec(text.slice(at)) ?? [];
+  const end = at + first.length;
+  if (begun === 3 || end === text.length) return end;
+  return second === "" ? end - 1 : end + second.length;
 }

@@ -7,11 +7,12 @@ export interface FieldRequirement {
   readonly value: string;
 }
 
-/** Terms that must all hold. Throws SelectorError PARSE. `\,` `\=` `\\` stand for the characters themselves. */
+/** Terms that must all hold. Throws SelectorError PARSE. `\,` `\=` `\\` stand for the characters themselves in a value. */
 export function parseFieldSelector(text: string): FieldRequirement[] {
   return splitTerms(text)
     .filter((term) => term !== "")
-    .map((term) => parseTerm(term, text));
+    .map((term) => parseTerm(term, text))
+    .filter(({ field, value }) => field + value !== "");
 }
 
 /** A field that has no value in the object is passed as "". */
@@ -38,18 +39,9 @@ function splitTerms(text: string): string[] {
 }
 
 function parseTerm(term: string, whole: string): FieldRequirement {
-  for (let position = 0; position < term.length; position += 1) {
-    if (term[position] === "\\") {
-      position += 1;
-      continue;
-    }
-    const rest = term.slice(position);
-    const operator = rest.startsWith("!=") ? "!=" : rest.startsWith("==") ? "==" : rest.startsWith("=") ? "=" : undefined;
-    if (operator === undefined) continue;
-    const value = unescapeValue(rest.slice(operator.length));
-    return { field: term.slice(0, position), operator: operator === "!=" ? "!=" : "=", value };
-  }
-  throw new SelectorError("PARSE", `invalid selector: '${whole}'; can't understand '${term}'`);
+  const [, field = "", operator, value = ""] = /^(.*?)(!=|==?)(.*)$/s.exec(term) ?? [];
+  if (operator === undefined) throw new SelectorError("PARSE", `invalid selector: '${whole}'; can't understand '${term}'`);
+  return { field, operator: operator === "!=" ? "!=" : "=", value: unescapeValue(value) };
 }
 
 function unescapeValue(escaped: string): string {
@@ -63,7 +55,7 @@ function unescapeValue(escaped: string): string {
         throw new SelectorError("PARSE", `invalid field selector: invalid escape sequence: \\${next}`);
       value += next;
     } else if (character === "," || character === "=") {
-      throw new SelectorError("PARSE", `invalid field selector: unescaped character in '${escaped}': ${character}`);
+      throw new SelectorError("PARSE", `invalid field selector: unescaped character in value: ${character.charCodeAt(0)}`);
     } else {
       value += character;
     }

@@ -119,7 +119,7 @@ export function newRequirement(key: string, operator: RequirementOperator, value
   const keyErrors = isQualifiedName(key);
   if (keyErrors.length > 0) errors.push(formatFieldError(invalid("key", key, keyErrors.join("; "))));
   if ((operator === "in" || operator === "notin") && values.length === 0)
-    errors.push(formatFieldError(invalid("values", values, "for 'in', 'notin' operators, values set can't be empty")));
+    errors.push(formatFieldError(invalid("values", null, "for 'in', 'notin' operators, values set can't be empty")));
   if ((operator === "=" || operator === "==" || operator === "!=") && values.length !== 1)
     errors.push(formatFieldError(invalid("values", values, "exact-match compatibility requires one single value")));
   if ((operator === "exists" || operator === "!") && values.length !== 0)

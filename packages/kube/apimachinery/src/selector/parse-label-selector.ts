@@ -1,5 +1,7 @@
 // The string grammar of label selectors: `app=web,tier in (a,b),!canary,size>3`. Source: k8s.io/apimachinery pkg/labels/selector.go.
 import { messageOf } from "@lenj/base";
+import { formatFieldError, invalid } from "../field/field-error.js";
+import { isQualifiedName } from "../validation/names.js";
 import { newRequirement, type Requirement, type RequirementOperator, Selector, SelectorError } from "./label-selector.js";
 
 type TokenKind = "error" | "end" | "identifier" | ")" | "," | "(" | "!" | "=" | "==" | "!=" | ">" | "<" | "in" | "notin";
@@ -88,7 +90,8 @@ class Parser {
     if (negated) token = this.#take();
     if (token.kind !== "identifier") throw fail(`found '${token.literal}', expected: identifier`);
     const key = token.literal;
-    newRequirement(key, "exists", []);
+    const problems = isQualifiedName(key);
+    if (problems.length > 0) throw fail(formatFieldError(invalid("<nil>", key, problems.join("; "))));
     if (negated) return newRequirement(key, "!", []);
     const next = this.#peek();
     if (next.kind === "end" || next.kind === ",") return newRequirement(key, "exists", []);
@@ -139,10 +142,7 @@ class Parser {
           values.add("");
           return values;
         }
-        if (next.kind === ",") {
-          this.#take();
-          values.add("");
-        }
+        if (next.kind === ",") values.add("");
       } else {
         throw fail(`found '${token.literal}', expected: ',', or identifier`);
       }

@@ -95,3 +95,19 @@ describe("parseFieldSelector()", () => {
     expect(matchesFieldSelector(terms, () => "n1")).toBe(false);
   });
 });
+
+describe("odd selectors", () => {
+  it("takes several empty places at the end of a set", () => {
+    expect(String(parseLabelSelector("a in (b,,)"))).toBe("a in (,b)");
+  });
+
+  it("drops field terms without field and value, and knows no escapes in a field", () => {
+    expect(parseFieldSelector("b=1,!=,a\\=2").map(({ field }) => field)).toEqual(["b", "a\\"]);
+  });
+
+  it.each([
+    [() => parseLabelSelector("/a"), 'unable to parse requirement: <nil>: Invalid value: "/a"'],
+    [() => compileLabelSelector({ matchExpressions: [{ key: "a", operator: "In" }] }), "values: Invalid value: null: for 'in'"],
+    [() => parseFieldSelector("a=b=c"), "invalid field selector: unescaped character in value: 61"],
+  ])("words a refusal (%#)", (parse, message) => expect(parse).toThrow(message));
+});

@@ -1,4 +1,5 @@
 // Forms of names, labels and values, with upstream's messages. Source: k8s.io/apimachinery pkg/util/validation, pkg/api/validation.
+import { encodeUTF8 } from "@lenj/base/bytes";
 
 const label = "[a-z0-9]([-a-z0-9]*[a-z0-9])?";
 const subdomain = `${label}(\\.${label})*`;
@@ -35,11 +36,16 @@ export function maxLengthMessage(length: number): string {
   return `must be no more than ${length} characters`;
 }
 
+/** Lengths count bytes. */
+export function isLongerThan(bytesMax: number, text: string): boolean {
+  return (/[^ -~]/.test(text) ? encodeUTF8(text) : text).length > bytesMax;
+}
+
 export const emptyMessage = "must be non-empty";
 
 export function isDNS1123Label(value: string): string[] {
   const errors: string[] = [];
-  if (value.length > 63) errors.push(maxLengthMessage(63));
+  if (isLongerThan(63, value)) errors.push(maxLengthMessage(63));
   if (!labelPattern.test(value)) {
     // Upstream answers with the subdomain's message when that would fit better.
     errors.push(subdomainPattern.test(value) ? "must not contain dots" : patternMessage(labelMessage, label, "my-name", "123-abc"));
@@ -49,14 +55,14 @@ export function isDNS1123Label(value: string): string[] {
 
 export function isDNS1123Subdomain(value: string): string[] {
   const errors: string[] = [];
-  if (value.length > 253) errors.push(maxLengthMessage(253));
+  if (isLongerThan(253, value)) errors.push(maxLengthMessage(253));
   if (!subdomainPattern.test(value)) errors.push(patternMessage(subdomainMessage, subdomain, "example.com"));
   return errors;
 }
 
 export function isDNS1035Label(value: string): string[] {
   const errors: string[] = [];
-  if (value.length > 63) errors.push(maxLengthMessage(63));
+  if (isLongerThan(63, value)) errors.push(maxLengthMessage(63));
   if (!label1035Pattern.test(value)) errors.push(patternMessage(label1035Message, label1035, "my-name", "abc-123"));
   return errors;
 }
@@ -64,7 +70,7 @@ export function isDNS1035Label(value: string): string[] {
 /** `*.` followed by a subdomain. */
 export function isWildcardDNS1123Subdomain(value: string): string[] {
   const errors: string[] = [];
-  if (value.length > 253) errors.push(maxLengthMessage(253));
+  if (isLongerThan(253, value)) errors.push(maxLengthMessage(253));
   const pattern = `\\*\\.${subdomain}`;
   if (!anchored(pattern).test(value)) {
     errors.push(
@@ -94,7 +100,7 @@ export function isQualifiedName(value: string): string[] {
     ];
   }
   if (name === "") errors.push(`name part ${emptyMessage}`);
-  else if (name.length > 63) errors.push("name part must be no more than 63 bytes");
+  else if (isLongerThan(63, name)) errors.push("name part must be no more than 63 bytes");
   if (!qualifiedNamePattern.test(name)) {
     errors.push(`name part ${patternMessage(qualifiedNameMessage, qualifiedName, "MyName", "my.name", "123-abc")}`);
   }
@@ -103,7 +109,7 @@ export function isQualifiedName(value: string): string[] {
 
 export function isLabelValue(value: string): string[] {
   const errors: string[] = [];
-  if (value.length > 63) errors.push("must be no more than 63 bytes");
+  if (isLongerThan(63, value)) errors.push("must be no more than 63 bytes");
   if (!labelValuePattern.test(value)) errors.push(patternMessage(labelValueMessage, labelValue, "MyValue", "my_value", "12345"));
   return errors;
 }
@@ -115,7 +121,7 @@ export function isPortNumber(port: number): string[] {
 /** IANA service name: at most 15 of a-z, 0-9 and '-', with a letter. */
 export function isPortName(value: string): string[] {
   const errors: string[] = [];
-  if (value.length > 15) errors.push("must be no more than 15 characters");
+  if (isLongerThan(15, value)) errors.push("must be no more than 15 characters");
   if (!/^[-a-z0-9]+$/.test(value)) errors.push("must contain only alpha-numeric characters (a-z, 0-9), and hyphens (-)");
   if (!/[a-z]/.test(value)) errors.push("must contain at least one letter (a-z)");
   if (value.includes("--")) errors.push("must not contain consecutive hyphens");
@@ -135,7 +141,7 @@ export function isEnvVarName(value: string): string[] {
 /** Keys of ConfigMaps and Secrets; they become file names. */
 export function isConfigMapKey(value: string): string[] {
   const errors: string[] = [];
-  if (value.length > 253) errors.push(maxLengthMessage(253));
+  if (isLongerThan(253, value)) errors.push(maxLengthMessage(253));
   if (!/^[-._a-zA-Z0-9]+$/.test(value)) {
     errors.push(
       patternMessage(

@@ -57,9 +57,22 @@ export function onlyDocument([first, second]: readonly YAMLDocument[]): YAMLDocu
   return first ?? { value: null, duplicates: [], line: 1 };
 }
 
+/** Unlike the library, go-yaml needs no space between a closing quote or bracket and a comment. */
+function compose(
+  library: Library,
+  text: string,
+  lexemes: Iterable<string>,
+  composer = new library.Composer(syntaxOnly),
+): Document.Parsed[] {
+  const documents = [...composer.compose(tokensOf(text, lexemes, new library.Parser()))];
+  for (const document of documents)
+    document.errors = document.errors.filter(({ code, pos }) => code !== "MISSING_CHAR" || text[pos[0]] !== "#");
+  return documents;
+}
+
 /** Undefined if the text has another error. */
 function parseUnindented(library: Library, text: string): Document.Parsed[] | undefined {
-  const documents = [...new library.Composer(syntaxOnly).compose(tokensOf(text, lexUnindented(library, text), new library.Parser()))];
+  const documents = compose(library, text, lexUnindented(library, text));
   return documents.some(({ errors }) => errors.length > 0) ? undefined : documents;
 }
 
@@ -77,7 +90,7 @@ export function parseYAMLDocuments(
   const library = loadYAMLLibrary();
   try {
     const composer = new library.Composer(syntaxOnly);
-    const documents = [...composer.compose(tokensOf(text, new library.Lexer().lex(text), new library.Parser()))];
+    const documents = compose(library, text, new library.Lexer().lex(text), composer);
     // Directives alone make no document, and their problems lie with the stream.
     const stream = documents.length === 0 ? composer.streamInfo() : undefined;
     const stray = stream?.errors[0] ?? stream?.warnings[0];

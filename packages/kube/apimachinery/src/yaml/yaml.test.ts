@@ -52,6 +52,10 @@ describe("plain scalars mean what they mean in YAML 1.1", () => {
 });
 
 describe("structure", () => {
+  it("needs no space between a closing quote or bracket and a comment", () => {
+    expect(value('a: "x"# one\nb: [1]#two')).toEqual({ a: "x", b: [1] });
+  });
+
   it("merges in order, the earlier of several mappings winning", () => {
     expect(value("x: &x {a: 1, b: 1}\nk:\n  <<: *x\n  a: 2")).toEqual({ x: { a: 1, b: 1 }, k: { a: 2, b: 1 } });
     expect(value("k: {<<: [{b: 1}, {b: 2, c: 3}]}")).toEqual({ k: { b: 1, c: 3 } });

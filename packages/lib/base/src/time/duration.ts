@@ -22,15 +22,18 @@ export function parseDurationNs(text: string): bigint {
   while (rest !== "") {
     const match = /^(\d*)(?:\.(\d*))?([^\d.]*)/.exec(rest);
     const [all = "", whole = "", fraction = "", unit = ""] = match ?? [];
-    if (whole === "" && fraction === "") throw invalid();
+    if (whole + fraction === "" || BigInt(whole) > 1n << 63n) throw invalid();
     if (unit === "") throw invalid("missing unit in duration");
     const size = Object.hasOwn(durationUnitsNs, unit) ? durationUnitsNs[unit] : undefined;
     if (size === undefined) throw invalid(`unknown unit ${JSON.stringify(unit)} in duration`);
     total += BigInt(whole || "0") * size;
-    if (fraction !== "") total += (BigInt(fraction) * size) / 10n ** BigInt(fraction.length);
+    // In floating point, as Go does: a third of an hour with enough digits is 20m.
+    const digits = fraction.slice(0, BigInt(fraction.slice(0, 19)) > 1n << 63n ? 18 : 19);
+    total += BigInt(Math.trunc(Number(digits) * (Number(size) / Number(`1e${digits.length}`))));
+    if (total > 1n << 63n) throw invalid();
     rest = rest.slice(all.length);
   }
-  if (total >= 1n << 63n) throw invalid();
+  if (total === 1n << 63n && !negative) throw invalid();
   return negative ? -total : total;
 }
 

@@ -1,5 +1,6 @@
 // URLs as a request line may name them: absolute, or a path. The engine's own URL class mends what Go's parser refuses.
-import { attempt } from "@lenj/base";
+import { attempt, messageOf, parseZonedIP } from "@lenj/base";
+import { encodeUTF8 } from "@lenj/base/bytes";
 
 export interface RequestURL {
   readonly text: string;
@@ -19,22 +20,17 @@ export function parseRequestURL(text: string): RequestURL | string {
   if (text === "") return wrong("empty url");
   const scheme = /^([a-zA-Z][a-zA-Z0-9+.-]*):/.exec(text)?.[1] ?? "";
   if (scheme === "" && text.startsWith(":")) return wrong("missing protocol scheme");
-  const [withoutFragment = ""] = text.slice(scheme === "" ? 0 : scheme.length + 1).split("#");
-  const [beforeQuery = "", query = ""] = withoutFragment.split(/\?(.*)/s);
-  if (scheme === "" && !beforeQuery.startsWith("/") && text !== "*") return wrong("invalid URI for request");
-  const authority =
-    (scheme !== "" || !beforeQuery.startsWith("///")) && beforeQuery.startsWith("//") ? /^\/\/([^/]*)/.exec(beforeQuery)?.[1] : undefined;
-  const isAuthority = authority !== undefined && scheme !== "";
-  const path = isAuthority ? beforeQuery.slice(2 + authority.length) : beforeQuery;
-  const bad = /%(?![0-9a-fA-F]{2}).{0,2}/.exec(path)?.[0];
-  if (bad !== undefined) return wrong(`invalid URL escape ${JSON.stringify(bad)}`);
-  const host = isAuthority ? authority.slice(authority.lastIndexOf("@") + 1) : "";
-  const stranger = /[ "<>\\^`{|}]/.exec(host)?.[0];
-  if (stranger !== undefined) return wrong(`invalid character ${JSON.stringify(stranger)} in host name`);
-  const port = /:([^:\]]*)$/.exec(host);
-  if (port !== null && !/^\d*$/.test(port[1] as string)) return wrong(`invalid port ${JSON.stringify(port[0])} after host`);
-  const hostname = (port === null ? host : host.slice(0, port.index)).replace(/^\[(.*)\]$/, "$1");
-  const isOpaque = scheme !== "" && !beforeQuery.startsWith("/");
+  const rest = text.slice(scheme === "" ? 0 : scheme.length + 1);
+  if (scheme === "" && !rest.startsWith("/") && text !== "*") return wrong("invalid URI for request");
+  // A request has no fragment, so `#` is checked like any other character. Only the parts are cut at it.
+  const [, checkedAuthority = "", checkedPath = ""] = split(rest, scheme);
+  const problem = authorityProblem(checkedAuthority, scheme) ?? (rest.startsWith("/") ? escapeProblem(checkedPath) : undefined);
+  if (problem !== undefined) return wrong(problem);
+  const [, authority = "", path = "", query = ""] = split(rest.replace(/#.*/s, ""), scheme);
+  const host = authority.slice(authority.lastIndexOf("@") + 1);
+  const port = /:(\d*)$/.exec(host);
+  const hostname = host.slice(0, port?.index).replace(/^\[(.*)\]$/, "$1");
+  const isOpaque = scheme !== "" && !rest.startsWith("/");
   return {
     text,
     scheme: scheme.toLowerCase(),
@@ -46,13 +42,52 @@ export function parseRequestURL(text: string): RequestURL | string {
   };
 }
 
+/** Authority, path and query, from index 1. */
+function split(rest: string, scheme: string): readonly (string | undefined)[] {
+  return (scheme === "" ? /^()([^?]*)\??(.*)/s : /^(?:\/\/([^/?]*))?([^?]*)\??(.*)/s).exec(rest) ?? [];
+}
+
+function escapeProblem(text: string, forbidden = /%(?![0-9a-f]{2}).{0,2}/i): string | undefined {
+  const bad = forbidden.exec(text)?.[0];
+  return bad && `invalid URL escape ${JSON.stringify(bad)}`;
+}
+
+function authorityProblem(authority: string, scheme: string): string | undefined {
+  const at = authority.lastIndexOf("@");
+  const [user, host] = [authority.slice(0, Math.max(at, 0)), authority.slice(at + 1)];
+  return hostProblem(host, scheme) ?? (/[^\w\-.:~!$&'()*+,;=%@]/.test(user) ? "net/url: invalid userinfo" : escapeProblem(user));
+}
+
+function hostProblem(host: string, scheme: string): string | undefined {
+  if (host.lastIndexOf("[") > 0) return "invalid IP-literal";
+  const [, literal, afterLiteral] = /^\[(.*)\](.*)/s.exec(host) ?? [];
+  if (literal === undefined && host.startsWith("[")) return "missing ']' in host";
+  // Other schemes may list several hosts with their ports.
+  const port = afterLiteral ?? (/^https?$/i.test(scheme) ? /:.*/s : /:[^:]*$/).exec(host)?.[0] ?? "";
+  if (!/^(:\d*)?$/.test(port)) return `invalid port ${JSON.stringify(port)} after host`;
+  const stranger = /[ #\\^`{|}]/.exec(host)?.[0];
+  const problem = stranger
+    ? `invalid character ${JSON.stringify(stranger)} in host name`
+    : escapeProblem(host, /%(?!25|[89a-f][0-9a-f]).{0,2}/i);
+  if (problem !== undefined || literal === undefined) return problem;
+  try {
+    return parseZonedIP(literal.replace("%25", "%")).family === "IPv6" ? undefined : "invalid IP-literal";
+  } catch (error) {
+    return `invalid host: ${messageOf(error)}`;
+  }
+}
+
 /** As it is when nothing in it needs a percent sign. */
 function escapePath(path: string): string {
   if (/^[\w\-.~!$&'()*+,;=:@/%[\]]*$/.test(path)) return path;
-  const plain = path.replace(/(?:%[0-9a-fA-F]{2})+/g, (part) => decode(part));
-  return encodeURIComponent(plain)
-    .replace(/%(?:24|26|2B|2C|2F|3A|3B|3D|40)/g, decodeURIComponent)
-    .replace(/[!'()*]/g, (char) => `%${char.charCodeAt(0).toString(16).toUpperCase()}`);
+  return path.replace(/%([0-9a-fA-F]{2})|./gsu, (text, hex?: string) =>
+    [...(hex === undefined ? encodeUTF8(text) : [Number.parseInt(hex, 16)])].map(escapeByte).join(""),
+  );
+}
+
+function escapeByte(byte: number): string {
+  const character = String.fromCharCode(byte);
+  return /[\w\-.~$&+,/:;=@]/.test(character) ? character : `%${byte.toString(16).toUpperCase().padStart(2, "0")}`;
 }
 
 function parseQuery(query: string): [string, string][] {

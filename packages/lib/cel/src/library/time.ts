@@ -32,12 +32,15 @@ const unitWords: readonly (readonly [RegExp, bigint])[] = [
 
 /** Go's form, or numbers with unit words, such as "2 days". Source: k8s.io/kube-openapi pkg/validation/strfmt. */
 export function parseSchemaDuration(text: string): DurationValue | undefined {
-  const parts = [...text.toLowerCase().matchAll(/(\d+)\s*([a-z\u00b5]+)/g)].flatMap(([, count = "", unit = ""]) =>
-    unitWords.flatMap(([names, nanoseconds]) => (names.test(unit) ? BigInt(count) * nanoseconds : [])),
+  const terms = [...text.toLowerCase().matchAll(/(\d+)\s*([a-z\u00b5]+)/g)].map(
+    ([, count = "", unit = ""]) => [BigInt(count), unit] as const,
   );
-  return (
-    parseDuration(text) ?? (parts.length === 0 ? undefined : attempt(() => new DurationValue(parts.reduce((sum, part) => sum + part))))
+  const parts = terms.flatMap(([count, unit]) =>
+    unitWords.flatMap(([names, nanoseconds]) => (names.test(unit) ? count * nanoseconds : [])),
   );
+  if (parts.length === 0 || terms.some(([count]) => count >= 1n << 63n)) return parseDuration(text);
+  const total = parts.reduce((sum, part) => sum + part);
+  return parseDuration(text) ?? new DurationValue(BigInt.asIntN(64, total));
 }
 
 const rfc3339 = /^(\d{4})-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)(?:[.,](\d+))?(Z|[+-]\d\d:\d\d)$/;

@@ -2,7 +2,8 @@
 // Source: k8s.io/kube-openapi pkg/validation/strfmt, k8s.io/apiextensions-apiserver pkg/apiserver/validation/formats.go.
 
 import { parseIP } from "@lenj/base";
-import { parseSchemaDuration } from "@lenj/cel";
+import { parseRequestURL, parseSchemaDuration } from "@lenj/cel";
+import { isLongerThan } from "../../validation/names.js";
 
 type Check = (text: string) => boolean;
 
@@ -15,22 +16,22 @@ const hostname =
   /^([a-zA-Z0-9\p{S}\p{L}]((-?[a-zA-Z0-9\p{S}\p{L}]{0,62})?)|([a-zA-Z0-9\p{S}\p{L}](([a-zA-Z0-9\-\p{S}\p{L}]{0,61}[a-zA-Z0-9\p{S}\p{L}])?)(\.)){1,}([a-zA-Z\p{L}]){2,63})$/u;
 const creditCard =
   /^(?:4[0-9]{12}(?:[0-9]{3})?|5[1-5][0-9]{14}|6(?:011|5[0-9][0-9])[0-9]{12}|3[47][0-9]{13}|3(?:0[0-5]|[68][0-9])[0-9]{11}|(?:2131|1800|35\d{3})\d{11})$/;
-const colorPart = "\\s*(0|[1-9]\\d?|1\\d\\d?|2[0-4]\\d|25[0-5])\\s*";
+const colorPart = "[ \\t\\n\\f\\r]*(0|[1-9]\\d?|1\\d\\d?|2[0-4]\\d|25[0-5])[ \\t\\n\\f\\r]*";
 const shortName = "[a-z0-9]([-a-z0-9]*[a-z0-9])?";
 const uuid = (version: string, variant: string): Check =>
   matching(new RegExp(`^[0-9a-f]{8}-?[0-9a-f]{4}-?${version}[0-9a-f]{3}-?${variant}[0-9a-f]{3}-?[0-9a-f]{12}$`, "i"));
 
 const checks: Readonly<Record<string, Check>> = {
   bsonobjectid: matching(/^[0-9a-fA-F]{24}$/),
-  uri: isRequestURI,
+  uri: (text) => typeof parseRequestURL(text) !== "string",
   email: isEmail,
-  hostname: (text) => hostname.test(text) && text.length <= 255 && text.split(".").every((part) => part.length <= 63),
-  ipv4: (text) => isIPv4Sloppy(text),
-  ipv6: isIPv6,
+  hostname: (text) => hostname.test(text) && !isLongerThan(255, text) && !text.split(".").some((part) => isLongerThan(63, part)),
+  ipv4: (text) => text.includes(".") && parseLenientIP(text) !== undefined,
+  ipv6: (text) => parseIP(text)?.family === "IPv6",
   cidr: isCIDR,
-  mac: matching(
-    /^([0-9a-fA-F]{2}([:-])(?:[0-9a-fA-F]{2}\2){4}[0-9a-fA-F]{2}|[0-9a-fA-F]{2}([:-])(?:[0-9a-fA-F]{2}\3){6}[0-9a-fA-F]{2}|[0-9a-fA-F]{2}([:-])(?:[0-9a-fA-F]{2}\4){18}[0-9a-fA-F]{2}|[0-9a-fA-F]{4}(?:\.[0-9a-fA-F]{4}){2}|[0-9a-fA-F]{4}(?:\.[0-9a-fA-F]{4}){3}|[0-9a-fA-F]{4}(?:\.[0-9a-fA-F]{4}){9})$/,
-  ),
+  mac: (text) =>
+    /^(?:\w\w([:-]?)(?:\w\w\1)*\w\w|(?:\w{4}\.)+\w{4})$/.test(text) &&
+    /^(?:[\da-f]{12}|[\da-f]{16}|[\da-f]{40})$/i.test(text.replace(/[:.-]/g, "")),
   uuid: uuid("[0-9a-f]", "[0-9a-f]"),
   uuid3: uuid("3", "[0-9a-f]"),
   uuid4: uuid("4", "[89ab]"),
@@ -67,56 +68,49 @@ function isDate(text: string): boolean {
 }
 
 function isDateTime(text: string): boolean {
-  const [date = "", time, ...more] = text.toLowerCase().split("t");
-  const match = more.length > 0 ? null : /^(\d\d):(\d\d):(\d\d)(?:.\d+)?(?:z|[+-]\d\d:\d\d)$/.exec(time ?? "");
+  const [date = "", time] = text.toLowerCase().split("t");
+  const match = /^(\d\d):(\d\d):(\d\d)(?:.\d+)?(?:z|[+-]\d\d:\d\d)$/.exec(time ?? "");
   return match !== null && isDate(date) && Number(match[1]) <= 23 && Number(match[2]) <= 59 && Number(match[3]) <= 59;
 }
 
-function isIPv4Sloppy(text: string): boolean {
-  const parts = text.split(".");
-  return parts.length === 4 && parts.every((part) => /^\d+$/.test(part) && Number(part) <= 255);
-}
-
-function isIPv6(text: string): boolean {
-  return parseIP(text)?.family === "IPv6";
+/** Leading zeros do not count. */
+function parseLenientIP(text: string): ReturnType<typeof parseIP> {
+  return parseIP(text.replace(/\b0+(?=[\da-f])/gi, ""));
 }
 
 function isCIDR(text: string): boolean {
-  const [address = "", bits = "", ...more] = text.split("/");
-  if (more.length > 0 || !/^\d{1,3}$/.test(bits)) return false;
-  return (isIPv4Sloppy(address) && Number(bits) <= 32) || (isIPv6(address) && Number(bits) <= 128);
+  const [, address = "", bits] = /^(.*)\/(\d+)$/.exec(text) ?? [];
+  return Number(bits) <= (parseLenientIP(address)?.bits ?? -1);
 }
 
-/** Absolute, or a path: what a request line may name. */
-function isRequestURI(text: string): boolean {
-  if (text === "" || /[\x00-\x1f\x7f]/.test(text) || /%(?![0-9a-fA-F]{2})/.test(text.split("?")[0] as string)) return false;
-  if (text.startsWith("/") || text === "*") return true;
-  const scheme = /^[a-zA-Z][a-zA-Z0-9+.-]*:(.*)$/s.exec(text);
-  if (scheme === null) return false;
-  const authority = /^\/\/([^/?]*)/.exec(scheme[1] as string)?.[1];
-  if (authority === undefined) return true;
-  const host = authority.slice(authority.lastIndexOf("@") + 1);
-  return !/[ "<>\\^`{|}]/.test(host) && /^(?:\[[^\]]*\]|[^:[\]]*)(?::\d*)?$/.test(host);
-}
+/** One mailbox of RFC 5322, with or without a name, alone or as the only one of a group. Comments nest up to three deep. */
+const mailbox = ((): RegExp => {
+  const letter = String.raw`[^\x00-\x20\x7f()<>[\]:;@\\,."]`;
+  const atom = String.raw`${letter}+(?:\.${letter}+)*`;
+  const quotable = String.raw`(?:[^\x00-\x08\n-\x1f\x7f"\\]|\\[^\x00-\x08\n-\x1f\x7f])`;
+  const comment = (inner = ""): string => String.raw`\((?:[^()\\]|\\.${inner && `|${inner}`})*\)`;
+  const blank = `(?:[ \t]|${comment(comment(comment()))})`;
+  const address = String.raw`(?:"${quotable}+"|${atom})@[ \t]*(?:${atom}|\[([^[\]]*)\])`;
+  const word = `(?:${letter}|[.]|"${quotable}*")`;
+  const name = `${word}(?:${word}|${blank})*`;
+  const single = `[ \t]*(?:${address}|(?:${name})?<[ \t]*${address}>)${blank}*`;
+  return new RegExp(`^(?:${single}|[ \t]*${name}:${single};${blank}*)$`, "s");
+})();
 
 function isEmail(text: string): boolean {
-  const address = /^[^<>]*<([^<>]+)>\s*$/.exec(text)?.[1] ?? text.trim();
-  const at = address.lastIndexOf("@");
-  const atom = /^[^\s()<>[\]:;@\\,."]+(\.[^\s()<>[\]:;@\\,."]+)*$/;
-  const local = address.slice(0, at);
-  const domain = address.slice(at + 1);
-  return at > 0 && (atom.test(local) || /^"([^"\\]|\\.)*"$/.test(local)) && (atom.test(domain) || /^\[[^[\]\\]*\]$/.test(domain));
+  const literals = mailbox.exec(text)?.slice(1);
+  return literals?.every((literal) => literal === undefined || parseIP(literal) !== undefined) ?? false;
 }
 
 function isISBN10(text: string): boolean {
-  const digits = text.replace(/[\s-]+/g, "");
+  const digits = text.replace(/[ \t\n\f\r-]+/g, "");
   if (!/^(?:[0-9]{9}X|[0-9]{10})$/.test(digits)) return false;
   const sum = [...digits].reduce((total, digit, i) => total + (i + 1) * (digit === "X" ? 10 : Number(digit)), 0);
   return sum % 11 === 0;
 }
 
 function isISBN13(text: string): boolean {
-  const digits = text.replace(/[\s-]+/g, "");
+  const digits = text.replace(/[ \t\n\f\r-]+/g, "");
   return /^[0-9]{13}$/.test(digits) && [...digits].reduce((total, digit, i) => total + Number(digit) * (i % 2 === 0 ? 1 : 3), 0) % 10 === 0;
 }
 
