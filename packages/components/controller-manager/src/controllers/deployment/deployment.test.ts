@@ -201,7 +201,7 @@ describe("deployment controller", () => {
     await cluster.close();
   });
 
-  it("goes on with a rollout where a resizing was broken off before it was noted everywhere", async () => {
+  it("starts no rollout while its only ReplicaSet has the right size and the annotation of another, until it is resized", async () => {
     const labels = { app: "web", "pod-template-hash": "x" };
     const annotations = { "deployment.kubernetes.io/desired-replicas": "5", "deployment.kubernetes.io/max-replicas": "7" };
     const template = { metadata: { labels }, spec: { containers: [{ name: "web", image: "web:1" }] } };
@@ -215,10 +215,17 @@ describe("deployment controller", () => {
     });
     await cluster.client.create(resources.deployments, deployment({}, "web:2"));
     await rollOut(cluster);
+    expect(sizes(cluster).map(([image, size]) => [image, size])).toEqual([["web:1", 3]]);
+    await cluster.client.patch(
+      resources.deployments,
+      { namespace: "shop", name: "web" },
+      { type: "merge", body: { spec: { replicas: 2 } } },
+    );
+    await rollOut(cluster);
     expect(sizes(cluster).map(([image, size]) => [image, size])).toEqual(
       expect.arrayContaining([
         ["web:1", 0],
-        ["web:2", 3],
+        ["web:2", 2],
       ]),
     );
     await cluster.close();

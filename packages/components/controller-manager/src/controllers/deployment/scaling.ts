@@ -28,9 +28,8 @@ export function scale(deployment: appsv1.Deployment, current: ReplicaSetDraft | 
   const because = `spec.replicas is ${replicas}`;
   const only = activeOrLatest(current, old);
   if (only !== undefined) {
-    // One that has its size already may still say the former one: the rollout would wait for ever.
-    const isMarked = only.replicas === 0 || (annotatedSize(only).desired ?? replicas) === replicas;
-    if (only.replicas !== replicas || !isMarked) resize(only, replicas, deployment, because);
+    // As upstream, one that has this size already keeps the annotation of the former one. No rollout goes on until the next resizing.
+    if (only.replicas !== replicas) resize(only, replicas, deployment, because);
     return;
   }
   if (current !== undefined && isSaturated(deployment, current)) {

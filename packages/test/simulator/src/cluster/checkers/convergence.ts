@@ -157,6 +157,10 @@ export class Convergence {
     if (deployment === undefined) return { text: `Deployment ${namespace}/${name} is not there`, about: [`${namespace}/${name}`] };
     const replicas = app.isAutoscaled ? autoscaledTo(app.replicas, replicasOf(deployment)) : app.replicas;
     const sets = this.ledger.list<appsv1.ReplicaSet>("ReplicaSet").filter((set) => ownerOf(set)?.uid === deployment.metadata?.uid);
+    const active = sets.filter((set) => replicasOf(set) > 0);
+    // As upstream, no rollout goes on while the only ReplicaSet has the desired size, and the annotation of another.
+    const sizedFor = Number(active[0]?.metadata?.annotations?.["deployment.kubernetes.io/desired-replicas"] ?? replicas);
+    if (String(active.map(replicasOf)) === String(replicas) && sizedFor !== replicas) return undefined;
     const uids = new Set(sets.map(({ metadata }) => metadata?.uid));
     // What a node evicted stays to be read.
     const pods = this.ledger.list<corev1.Pod>("Pod").filter((pod) => uids.has(ownerOf(pod)?.uid) && !isOver(pod));
@@ -167,7 +171,6 @@ export class Convergence {
     const told = [status?.replicas, status?.updatedReplicas, status?.availableReplicas].map((count) => count ?? 0);
     if (told.some((count) => count !== replicas) || status?.observedGeneration !== deployment.metadata?.generation)
       return lack(deployment, `says ${JSON.stringify(status)}`);
-    const active = sets.filter((set) => replicasOf(set) > 0);
     if (active.length > 1) return lack(deployment, `has ${active.length} ReplicaSets with pods`);
     return this.#isUnreachable(app, good);
   }
