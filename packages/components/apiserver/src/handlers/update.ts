@@ -77,7 +77,9 @@ export async function updateObject(context: HandlerContext, call: Call, request:
     expected: request.expected,
     needsManagedFields: hasManagedFields,
     propose: async (copy, old) => {
-      const object = await context.slicer.stage(old, () => request.makeNext(copy));
+      // An apply that changes nothing leaves the object as it is, with what a conversion has marked it with.
+      const keepsMarks = hasManagedFields && call.endpoint.declaration.storage?.conversion !== undefined;
+      const object = await context.slicer.stage(old, () => request.makeNext(keepsMarks ? cloneRequest(old) : copy));
       return { object, ...(await admitUpdate(context, call, { object, old }, request)) };
     },
   });

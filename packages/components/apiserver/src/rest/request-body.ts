@@ -1,5 +1,13 @@
 // Reads the body and the options of a REST request.
-import { type DeleteOptions, isJSONObject, newBadRequest, newUnsupportedMediaType, queryBoolean } from "@lenj/apimachinery";
+import {
+  type DeleteOptions,
+  isJSONObject,
+  isStatusError,
+  newBadRequest,
+  newPlainError,
+  newUnsupportedMediaType,
+  queryBoolean,
+} from "@lenj/apimachinery";
 import { parseInteger } from "../core/list-options.js";
 import { bodyEncoding } from "../core/media-type.js";
 import type { RequestBody } from "../handlers/body.js";
@@ -34,7 +42,13 @@ export async function readDeleteOptions(context: HandlerContext, exchange: Excha
   if (body.length > 0) {
     const encoding = encodingOf(exchange);
     const parsed = encoding === "yaml" ? await context.parseLargeYAML?.(body, exchange.signal) : undefined;
-    const { object } = context.codec.decode(body, encoding, { group: "", version: "v1", kind: "DeleteOptions" }, parsed);
+    let object: unknown;
+    try {
+      ({ object } = context.codec.decode(body, encoding, { group: "", version: "v1", kind: "DeleteOptions" }, parsed));
+    } catch (error) {
+      // 1.33 and 1.34 have no status for options that they cannot decode.
+      throw context.release < "1.35" && isStatusError(error, "BadRequest") ? newPlainError(error.message) : error;
+    }
     if (!isJSONObject(object)) throw newBadRequest("DeleteOptions must be an object");
     call.audit.requestObject(() => ({ ...object, apiVersion: "meta.k8s.io/__internal" }));
     return { ...object, ignoreStoreReadErrorWithClusterBreakingPotential: undefined } as DeleteOptions;

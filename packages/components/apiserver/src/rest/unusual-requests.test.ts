@@ -123,3 +123,19 @@ it("lists a manager's conflicts through a subresource before its others", async 
     details: { causes: [{ field: ".spec.replicas" }, { field: ".spec.minReadySeconds" }] },
   });
 });
+
+it("stores the raw value that v1 shows of an autoscaler's metric only when an apply changes something", async () => {
+  const url = (version: string): string => `/apis/autoscaling/${version}/namespaces/default/horizontalpodautoscalers`;
+  await send("POST", url("v1"), {
+    metadata,
+    spec: { scaleTargetRef: { apiVersion: "apps/v1", kind: "Deployment", name: "a" }, maxReplicas: 3 },
+  });
+  await send("merge", `${url("v1")}/a/status`, { status: { desiredReplicas: 1, currentCPUUtilizationPercentage: 5 } });
+  const currentAfter = async (desiredReplicas: number): Promise<unknown> => {
+    const config = { apiVersion: "autoscaling/v1", kind: "HorizontalPodAutoscaler", metadata, status: { desiredReplicas } };
+    await send("apply", `${url("v1")}/a/status?fieldManager=m&force=true`, config);
+    return (await send("GET", `${url("v2")}/a`)).document["status"]["currentMetrics"][0]["resource"]["current"];
+  };
+  expect(await currentAfter(1)).toEqual({ averageUtilization: 5 });
+  expect(await currentAfter(2)).toEqual({ averageUtilization: 5, averageValue: "0" });
+});
