@@ -14,7 +14,8 @@ export async function deleteObject(context: HandlerContext, call: Call, options:
   const refusal = call.endpoint.declaration.refusesDeletion?.(call.name);
   if (refusal !== undefined) throw newForbidden(groupResourceOf(call), call.name, refusal);
   const result = await deleteStored(context, call, deletion);
-  return { ...result, state: decorated(call, result.state) };
+  // Upstream shows an object that stays as it is stored.
+  return result.isGone ? { ...result, state: decorated(call, result.state) } : result;
 }
 
 /** Deletes everything that `select` finds; returns what was found. Admission sees each object, in a request without a name. */

@@ -1,6 +1,6 @@
 // Replaces objects: PUT, and what patches end in. Source: k8s.io/apiserver pkg/endpoints/handlers/update.go.
 
-import { cloneRequest, isStatusError, type KubernetesObject, metadataOf } from "@lenj/apimachinery";
+import { cloneRequest, isReadyForRemoval, isStatusError, type KubernetesObject, metadataOf } from "@lenj/apimachinery";
 import type { CachedObject } from "../core/cached-object.js";
 import { newStoragePreconditionFailed, preconditionText } from "../registry/preconditions.js";
 import { type StoredUpdate, updateStored } from "../registry/update.js";
@@ -83,7 +83,8 @@ export async function updateObject(context: HandlerContext, call: Call, request:
       return { object, ...(await admitUpdate(context, call, { object, old }, request)) };
     },
   });
-  return { state: decorated(call, state), isNew: false };
+  // Upstream shows an object that the update removes as it was sent.
+  return { state: isReadyForRemoval(state.object) ? state : decorated(call, state), isNew: false };
 }
 
 /** Tracks the fields of `object` and runs mutating admission on it, in place. Both objects are of the endpoint's kind. */

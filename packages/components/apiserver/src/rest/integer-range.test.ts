@@ -56,6 +56,8 @@ describe.each(["2147483648", "99999999999", "-2147483649", "9223372036854775807"
       [`${widgets}/a/scale`, scale, "spec"],
     ])("is refused at %s", async (url, object, part) => {
       const patch = { [part]: { ...(object === deployment && part === "spec" && spec), replicas: "N" } };
+      // As upstream, a custom resource's scale takes no strategic patch, and fails an apply that would change it.
+      const others = url.startsWith(widgets) ? { strategic: 415, apply: 500 } : { strategic: 422, apply: 422 };
       expect({
         put: await send("PUT", url, "json", { ...object, ...patch }, integer),
         yaml: await send("PUT", url, "yaml", { ...object, ...patch }, integer),
@@ -63,7 +65,7 @@ describe.each(["2147483648", "99999999999", "-2147483649", "9223372036854775807"
         merge: await send("PATCH", url, "merge-patch+json", patch, integer),
         strategic: await send("PATCH", url, "strategic-merge-patch+json", patch, integer),
         apply: await send("PATCH", `${url}?fieldManager=m&force=true`, "apply-patch+yaml", { ...object, ...patch }, integer),
-      }).toEqual({ put: 400, yaml: 400, json: 422, merge: 422, strategic: url.startsWith(widgets) ? 415 : 422, apply: 422 });
+      }).toEqual({ put: 400, yaml: 400, json: 422, merge: 422, ...others });
     });
 
     it("is refused in a new object", async () => {

@@ -139,3 +139,13 @@ it("stores the raw value that v1 shows of an autoscaler's metric only when an ap
   expect(await currentAfter(1)).toEqual({ averageUtilization: 5 });
   expect(await currentAfter(2)).toEqual({ averageUtilization: 5, averageValue: "0" });
 });
+
+it("responds with the stored form of a Service whose deletion waits", async () => {
+  await send("POST", `${core}/services`, {
+    metadata,
+    spec: { type: "ExternalName", externalName: "a.example", internalTrafficPolicy: "Cluster" },
+  });
+  expect((await send("GET", `${core}/services/a`)).document).not.toHaveProperty("spec.internalTrafficPolicy");
+  const { document } = await send("DELETE", `${core}/services/a?propagationPolicy=Foreground`);
+  expect(document).toHaveProperty("spec.internalTrafficPolicy", "Cluster");
+});
