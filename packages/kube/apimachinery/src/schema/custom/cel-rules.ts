@@ -9,7 +9,7 @@
 import {
   CelCompileError,
   CelCostError,
-  type CelError,
+  CelError,
   CelOverloadError,
   CelProgramError,
   type CelType,
@@ -179,9 +179,9 @@ class RuleRun implements RuleFindings {
       wrong("validation failed due to running out of cost budget, no further validation rules will be run");
       return false;
     }
-    const self = toValue(place.value, node.type);
+    const self = valueOrError(place.value, node.type);
     const hasOld = place.old !== undefined && place.old !== null;
-    const oldSelf = hasOld ? toValue(place.old, node.type) : undefined;
+    const oldSelf = hasOld ? valueOrError(place.old, node.type) : undefined;
     for (const compiled of node.rules) {
       const { rule, program } = compiled;
       if (program === undefined) {
@@ -194,10 +194,16 @@ class RuleRun implements RuleFindings {
       }
       const isTransition = program.variables.has("oldSelf");
       if (isTransition && !hasOld && rule.optionalOldSelf !== true) continue;
+      const shown = (rule.message || rule.rule || "").trim();
+      const unreadable = [self, isTransition && oldSelf].find((one) => one instanceof CelError);
+      if (unreadable !== undefined) {
+        wrong(describeFailure(unreadable, shown));
+        continue;
+      }
       const data = {
         self,
         ...(rule.optionalOldSelf === true
-          ? { oldSelf: oldSelf === undefined ? OptionalValue.none : new OptionalValue(oldSelf) }
+          ? { oldSelf: oldSelf === undefined || oldSelf instanceof CelError ? OptionalValue.none : new OptionalValue(oldSelf) }
           : { oldSelf }),
       };
       const { value, error, cost } = program.evaluate(data, callCostMax);
@@ -206,7 +212,6 @@ class RuleRun implements RuleFindings {
         return false;
       }
       this.#budget -= cost;
-      const shown = (rule.message || rule.rule || "").trim();
       if (error instanceof CelCostError) {
         wrong(`'${error.message}': no further validation rules will be run due to call cost exceeds limit for rule: ${shown}`);
         return false;
@@ -285,5 +290,15 @@ function errorOf(
       return isLong ? { type: "FieldValueDuplicate", field: path, body: "Duplicate value" } : duplicate(path, value);
     default:
       return isLong ? { type: "FieldValueInvalid", field: path, body: `Invalid value: ${detail}` } : invalid(path, value, detail);
+  }
+}
+
+/** Validation of the schema lets some values of a wrong type pass. */
+function valueOrError(...data: Parameters<typeof toValue>): ReturnType<typeof toValue> | CelError {
+  try {
+    return toValue(...data);
+  } catch (error) {
+    if (error instanceof CelError) return error;
+    throw error;
   }
 }
