@@ -52,7 +52,7 @@ describe("lenj envtest", () => {
   it.each([
     ["--feature-gates=SomethingNew=true", "SomethingNew"],
     ["--runtime-config=api/all=true", "api/all=true"],
-    ["--min-request-timeout=1", "--min-request-timeout"],
+    ["--etcd-servers-overrides=x", "--etcd-servers-overrides"],
   ])(
     "refuses %s by name",
     (flag, name) => {

@@ -43,9 +43,9 @@ it("expands ~, and reads the options of mounts", () => {
 });
 
 it("refuses a kind file with all settings that it cannot honour", () => {
-  const patch = "{ kind: ClusterConfiguration, apiServer: { extraArgs: { watch-cache: 'false', event-ttl: 5m, tls-sni-cert-key: a } } }";
+  const patch = "{ kind: ClusterConfiguration, apiServer: { extraArgs: { peer-ca-file: a, event-ttl: 5m, cloud-config: a } } }";
   const text = `{ kind: Cluster, apiVersion: kind.x-k8s.io/v1alpha4, networking: { kubeProxyMode: none }, kubeadmConfigPatches: ["${patch}"] }`;
-  expect(() => read(text)).toThrow(/settings:\n {2}networking.kubeProxyMode\n.*watch-cache\n.*tls-sni-cert-key\nChange or remove them/);
+  expect(() => read(text)).toThrow(/settings:\n {2}networking.kubeProxyMode\n.*peer-ca-file\n.*cloud-config\nChange or remove them/);
 });
 
 it("says where the settings of kubelets have no effect", () => {
@@ -69,9 +69,9 @@ it("says where the settings of kubelets have no effect", () => {
 
 it("names the flags that a component of Lenj ignores", () => {
   const args = ["--unsafe-no-fsync", "--snapshot-count=5"];
-  expect(describeIgnoredFlags({ "store-1": { args }, apiserver: { args: ["--watch-cache=false"] } })).toEqual([
+  expect(describeIgnoredFlags({ "store-1": { args }, apiserver: { args: ["--enable-aggregator-routing"] } })).toEqual([
     expect.stringContaining("store-1 ignores --unsafe-no-fsync"),
-    expect.stringContaining("apiserver ignores --watch-cache"),
+    expect.stringContaining("apiserver ignores --enable-aggregator-routing"),
   ]);
   expect(describeIgnoredFlags({ store: { binary: "/usr/bin/etcd" }, "store-1": { args } })).toEqual([]);
 });

@@ -12,8 +12,7 @@ it.each(["node-2/kubelet", "apiserver-2"])("keeps the remembered settings of %s 
 const processesOf = (kind: string): ProcessSpec[] => [{ name: kind, kind, args: [] as string[] } as unknown as ProcessSpec];
 
 it.each([
-  ["apiserver", "--watch-cache=false", true],
-  ["apiserver", "--watch-cache=true", false],
+  ["apiserver", "--watch-cache=false", false],
   ["kubelet", "--fail-swap-on=true", true],
   ["kubelet", "--fail-swap-on=false", false],
   ["store", "--pre-vote=false", true],

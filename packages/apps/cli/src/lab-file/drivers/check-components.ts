@@ -26,7 +26,7 @@ const isIgnored = (component: string, flag: string): boolean => /^Accepted.* and
 const harmlessIgnored = settingsPattern(
   "(experimental-)?(enable-pprof|metrics|log-.+|.*distributed-tracing.*)=.*",
   "(experimental-)?(max-(snapshots|wals)|(backend|compaction|bootstrap-defrag|snapshot-catchup)-.+|memory-mlock|unsafe-no-fsync)=.*",
-  "(watch-cache|pre-vote|initial-election-tick-advance|socket-reuse-address|experimental-enable-lease-checkpoint.*)=(true)?",
+  "(pre-vote|initial-election-tick-advance|socket-reuse-address|experimental-enable-lease-checkpoint.*)=(true)?",
   "fail-swap-on=false",
   "(enable-aggregator-routing|pod-infra-container-image)=.*",
 );
