@@ -7,10 +7,11 @@ export interface FieldRequirement {
   readonly value: string;
 }
 
-/** Terms that must all hold. Throws SelectorError PARSE. `\,` `\=` `\\` stand for the characters themselves in a value. */
+/** Terms that must all hold, sorted. Throws SelectorError PARSE. `\,` `\=` `\\` stand for the characters themselves in a value. */
 export function parseFieldSelector(text: string): FieldRequirement[] {
   return splitTerms(text)
     .filter((term) => term !== "")
+    .sort()
     .map((term) => parseTerm(term, text))
     .filter(({ field, value }) => field + value !== "");
 }

@@ -101,8 +101,8 @@ describe("odd selectors", () => {
     expect(String(parseLabelSelector("a in (b,,)"))).toBe("a in (,b)");
   });
 
-  it("drops field terms without field and value, and knows no escapes in a field", () => {
-    expect(parseFieldSelector("b=1,!=,a\\=2").map(({ field }) => field)).toEqual(["b", "a\\"]);
+  it("sorts field terms, drops those without field and value, and knows no escapes in a field", () => {
+    expect(parseFieldSelector("b=1,!=,a\\=2").map(({ field }) => field)).toEqual(["a\\", "b"]);
   });
 
   it.each([
