@@ -75,7 +75,10 @@ export function declareVersion(definition: Definition, version: DefinitionVersio
     table: printerTable(version.additionalPrinterColumns),
     deprecationWarning: version.deprecated === true ? (version.deprecationWarning ?? deprecationOf(definition, version)) : undefined,
     // Published in OpenAPI documents, whose numbers are doubles.
-    definition: withoutBigints(version.schema?.openAPIV3Schema ?? {}) as Readonly<Record<string, unknown>>,
+    definition: withoutBigints({
+      ...version.schema?.openAPIV3Schema,
+      ...(definition.spec.preserveUnknownFields && { "x-kubernetes-preserve-unknown-fields": true }),
+    }) as Readonly<Record<string, unknown>>,
   });
 }
 
