@@ -31,13 +31,8 @@ const operatorOf: Readonly<Record<string, RequirementOperator>> = { In: "in", No
 
 export function fieldRequirements({ fieldSelector = "", requirements }: RequestSelectors): readonly SelectorRequirement[] {
   if (requirements?.fieldSelector !== undefined) return requirements.fieldSelector;
-  const terms = (readable(() => parseFieldSelector(fieldSelector)) ?? []).map((term) => ({
-    ...term,
-    text: term.field + term.operator + term.value,
-  }));
-  return terms
-    .sort((a, b) => (a.text < b.text ? -1 : 1))
-    .map(({ field, operator, value }) => ({ key: field, operator: operator === "=" ? "In" : "NotIn", values: [value] }));
+  const terms = readable(() => parseFieldSelector(fieldSelector)) ?? [];
+  return terms.map(({ field, operator, value }) => ({ key: field, operator: operator === "=" ? "In" : "NotIn", values: [value] }));
 }
 
 export function labelRequirements({ labelSelector = "", requirements }: RequestSelectors): readonly SelectorRequirement[] {
