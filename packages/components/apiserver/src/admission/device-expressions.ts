@@ -36,8 +36,9 @@ function mistakesOfClaim(spec: resourcev1.ResourceClaimSpec | undefined, path: F
 
 function mistakesIn(selectors: readonly resourcev1.DeviceSelector[] = [], path: FieldPath): FieldError[] {
   return selectors.flatMap(({ cel }, position) => {
+    if (cel === undefined) return []; // The kind's own validation asks for it.
     const at = path.index(position).child("cel", "expression");
-    const expression = cel?.expression ?? "";
+    const expression = cel.expression ?? "";
     if (utf8Length(expression) > bytesMax) return [tooLong(at, bytesMax)];
     const { program, error = "" } = compileExpression(expression, environment);
     if (program === undefined) return [invalid(at, expression, error)];
