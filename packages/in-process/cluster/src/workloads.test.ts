@@ -69,7 +69,10 @@ describe("workloads in a cluster", () => {
     cluster.powerOff("node-2");
     await cluster.advance("10m");
     expect(await cluster.pods("default")).toHaveLength(3);
-    // It would be given no new pod now.
+    // It would be given no new pod now. The taint itself starts no reconcile, so the status shows that only after the next one.
+    const body = { metadata: { annotations: { touched: "true" } } };
+    await cluster.client.patch(resources.daemonSets, { namespace: "default", name: "agent" }, { type: "merge", body });
+    await cluster.advance("1s");
     expect((await get()).status).toMatchObject({ desiredNumberScheduled: 2, numberReady: 2, numberMisscheduled: 1 });
     cluster.powerOn("node-2");
     await cluster.until("its return", async () => (await get()).status?.numberReady === 3);
