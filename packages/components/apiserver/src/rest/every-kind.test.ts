@@ -64,6 +64,8 @@ describe.each(
     expect(made.metadata.generation).toBe(hasGeneration ? 1 : undefined);
     const { bytes, headers } = await front.request("GET", url, { headers: { accept: protobuf } });
     if (headers["content-type"] === protobuf) expect(decodeProtobuf(test.schemas, bytes)).toEqual(await send("GET", url));
+    // Upstream stores a new claim without a default, which its first update then writes.
+    if (gvk.kind === "PersistentVolumeClaim") await send("PUT", url, await send("GET", url));
     const present = await send("GET", url);
     expect(await send("PUT", url, present)).toEqual(present);
   });

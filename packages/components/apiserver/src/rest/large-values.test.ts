@@ -92,6 +92,7 @@ describe("nesting", () => {
     ["PATCH", `${revisions}/r`, "application/merge-patch+json"],
     ["PATCH", `${revisions}/r?fieldManager=a`, apply],
   ])("beyond the limit is a bad request: %s %s %s", async (method, url, type) => {
+    await send("POST", revisions, "application/json", revision(1));
     const { code, document } = await send(method, url, type, revision(100_000));
     expect([code, document]).toMatchObject([400, { message: expect.stringContaining("exceeded max depth") }]);
   });
