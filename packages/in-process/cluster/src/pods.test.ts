@@ -64,7 +64,9 @@ it("a pod's own resources are resized, with the containers that have no others, 
   const resizePolicy = [{ resourceName: "memory", restartPolicy: "RestartContainer" }];
   await run({ ...sized("100Mi"), containers: [app, { name: "restarts", image: "app", resizePolicy }] });
   const grown = await resize(sized("200Mi"));
-  expect(grown.status).toMatchObject({ ...sized("200Mi"), allocatedResources: { memory: "200Mi" } });
+  // As upstream, the memory request in `resources` keeps its first value, because no cgroup holds it.
+  const resources = { requests: { memory: "100Mi" }, limits: { memory: "200Mi" } };
+  expect(grown.status).toMatchObject({ resources, allocatedResources: { memory: "200Mi" } });
   expect(grown.status?.containerStatuses?.map(({ restartCount }) => restartCount)).toEqual([0, 1]);
   expect(conditionOf(grown, "PodResizeInProgress")).toBeUndefined();
 

@@ -7,12 +7,12 @@ import { readTextFile } from "./text-file.js";
 export const checkEveryMs = 1_000;
 const retryMs = 60_000;
 
-/** Calls `apply` with the file's text each time it changed. What cannot be read or applied is logged and tried again later, and the former stays in force. */
+/** Calls `apply` with the file's text after each change. A failure is logged and tried again later, and the former text stays in force. */
 export function watchFile(file: string, apply: (text: string) => unknown, logger: Logger, report?: ReportLoad): () => void {
   let seen = fingerprint(file);
   let retryAtMs = Number.POSITIVE_INFINITY;
   let isApplying = false;
-  const timer = setInterval(async () => {
+  const check = async (): Promise<void> => {
     const now = fingerprint(file);
     if (isApplying || (now === seen && performance.now() < retryAtMs)) return;
     seen = now;
@@ -29,8 +29,8 @@ export function watchFile(file: string, apply: (text: string) => unknown, logger
       logger.error("Cannot use the changed configuration, keeping the previous one", { file, error });
     }
     isApplying = false;
-  }, checkEveryMs);
-  timer.unref();
+  };
+  const timer = setInterval(() => void check(), checkEveryMs).unref();
   return () => clearInterval(timer);
 }
 
