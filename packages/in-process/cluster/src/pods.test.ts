@@ -65,8 +65,8 @@ it("a pod's own resources are resized, with the containers that have no others, 
   await run({ ...sized("100Mi"), containers: [app, { name: "restarts", image: "app", resizePolicy }] });
   const grown = await resize(sized("200Mi"));
   // As upstream, the memory request in `resources` keeps its first value, because no cgroup holds it.
-  const resources = { requests: { memory: "100Mi" }, limits: { memory: "200Mi" } };
-  expect(grown.status).toMatchObject({ resources, allocatedResources: { memory: "200Mi" } });
+  const shown = { requests: { memory: "100Mi" }, limits: { memory: "200Mi" } };
+  expect(grown.status).toMatchObject({ resources: shown, allocatedResources: { memory: "200Mi" } });
   expect(grown.status?.containerStatuses?.map(({ restartCount }) => restartCount)).toEqual([0, 1]);
   expect(conditionOf(grown, "PodResizeInProgress")).toBeUndefined();
 
@@ -76,7 +76,7 @@ it("a pod's own resources are resized, with the containers that have no others, 
   const [node] = (await cluster.client.list<corev1.Node>(resources.nodes)).items;
   const waiting = await resize(sized(node?.status?.allocatable?.["memory"] ?? ""));
   expect(conditionOf(waiting, "PodResizePending")).toBe("True");
-  expect(waiting.status).toMatchObject(sized("200Mi"));
+  expect(waiting.status).toMatchObject({ resources: shown, allocatedResources: { memory: "200Mi" } });
   await expect(resize({ resources: { limits: null } })).rejects.toThrow("pod-level resource limits cannot be removed");
 });
 
