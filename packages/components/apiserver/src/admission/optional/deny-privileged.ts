@@ -1,20 +1,26 @@
-// --allow-privileged=false. Upstream checks it in the validation of pods and their templates; here a workload fails when it creates a pod.
-import { FieldPath, forbidden, newInvalid } from "@lenj/apimachinery";
-import type { AdmissionPlugin } from "../ports.js";
+// --allow-privileged=false. Upstream checks it in the validation of pods and their templates.
+import { FieldPath, forbidden } from "@lenj/apimachinery";
+import { templateAt, templatePathOf } from "../pod-templates.js";
+import type { AdmissionAttributes, AdmissionPlugin } from "../ports.js";
 import { containersOf, isMadeOrChanged, type Pod } from "./pod-write.js";
 
-const privilegedIn = (pod: unknown): string[] =>
-  containersOf((pod ?? {}) as Pod).flatMap(({ path, container }) => (container.securityContext?.privileged === true ? path : []));
+const privilegedIn = (pod: unknown, prefix = ""): string[] =>
+  containersOf((pod ?? {}) as Pod).flatMap(({ path, container }) => (container.securityContext?.privileged === true ? prefix + path : []));
+
+function privilegedPaths(write: AdmissionAttributes, object: unknown): string[] {
+  if (write.kind.group === "" && write.kind.kind === "Pod") return privilegedIn(object);
+  const path = templatePathOf(write);
+  return path === undefined ? [] : privilegedIn(templateAt(path, object), `${path}.`);
+}
 
 export const denyPrivileged: AdmissionPlugin = {
   name: "DenyPrivileged",
   handles: isMadeOrChanged,
-  validate: ({ kind, name, object, oldObject }) => {
-    if (kind.group !== "" || kind.kind !== "Pod") return;
-    // A pod from before the setting can still be updated and deleted.
-    const errors = privilegedIn(object)
-      .filter((path) => !privilegedIn(oldObject).includes(path))
+  check: async (write) => {
+    // An object from before the setting can still be updated and deleted.
+    const known = privilegedPaths(write, write.oldObject);
+    return privilegedPaths(write, write.object)
+      .filter((path) => !known.includes(path))
       .map((path) => forbidden(FieldPath.of(path, "securityContext", "privileged"), "disallowed by cluster policy"));
-    if (errors.length > 0) throw newInvalid(kind, name, errors);
   },
 };

@@ -9,6 +9,7 @@ import { parseAdmissionConfiguration } from "../configuration.js";
 import type { AdmissionPlugin } from "../ports.js";
 import { alwaysPullImages } from "./always-pull-images.js";
 import { denyExternalIPs } from "./deny-external-ips.js";
+import { denyPrivileged } from "./deny-privileged.js";
 import { eventRateLimit } from "./event-rate-limit.js";
 import { extendedResourceToleration } from "./extended-resource-toleration.js";
 import { imagePolicyWebhook } from "./image-policy.js";
@@ -98,6 +99,23 @@ test("NamespaceExists asks the store, too", async () => {
   const plugin = namespaceExists({ reader });
   for (const namespace of ["ns", "", "new"]) await run(plugin, { of: "/pods", namespace, object: pod() });
   await expect(run(plugin, { of: "/pods", namespace: "gone", object: pod() })).rejects.toThrow('namespaces "gone" not found');
+});
+
+describe("--allow-privileged=false", () => {
+  const privileged = pod({ containers: [{ name: "c", securityContext: { privileged: true } }] });
+  const cronJob = { spec: { jobTemplate: { spec: { template: privileged } } } };
+  const fieldsOf = async (facts: WriteFacts) => (await denyPrivileged.check?.(testWrite(facts)))?.map(({ field }) => field);
+
+  it("refuses a pod and a template", async () => {
+    const field = "spec.containers[0].securityContext.privileged";
+    expect(await fieldsOf({ of: "/pods", object: { ...privileged, kind: "Pod" } })).toEqual([field]);
+    expect(await fieldsOf({ of: "batch/cronjobs", object: cronJob })).toEqual([`spec.jobTemplate.spec.template.${field}`]);
+  });
+
+  it("leaves alone what was stored before, and custom resources", async () => {
+    expect(await fieldsOf({ operation: "UPDATE", of: "batch/cronjobs", object: cronJob, old: cronJob })).toEqual([]);
+    expect(await fieldsOf({ of: "example.com/cronjobs", object: cronJob })).toEqual([]);
+  });
 });
 
 describe("OwnerReferencesPermissionEnforcement", () => {

@@ -3,6 +3,7 @@
 import { newForbidden, newInternalError, newInvalid } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../../auth/ports.js";
+import { templateAt, templatePathOf } from "../pod-templates.js";
 import type { AdmissionAttributes, AdmissionDependencies, AdmissionPlugin } from "../ports.js";
 import {
   type Finding,
@@ -26,16 +27,6 @@ const pods = { group: "", resource: "pods" };
 /** Pods that are looked at when a namespace becomes stricter. */
 const checkedPodsMax = 3_000;
 const harmlessSubresources = new Set(["exec", "attach", "binding", "eviction", "log", "portforward", "proxy", "status"]);
-const makersOfPods = new Set([
-  "/replicationcontrollers",
-  "/podtemplates",
-  "apps/replicasets",
-  "apps/deployments",
-  "apps/statefulsets",
-  "apps/daemonsets",
-  "batch/jobs",
-  "batch/cronjobs",
-]);
 
 const nobody: PodSecurityConfiguration["exemptions"] = { usernames: new Set(), namespaces: new Set(), runtimeClasses: new Set() };
 
@@ -97,8 +88,9 @@ export function podSecurity({
           write.addAuditAnnotation(`${labelPrefix}enforce-policy`, "privileged:latest");
           count({ decision: "allow", mode: "enforce", standard: policy.enforce });
         } else if (isJudged) judge(write, policy, factsOf(pod), true, count);
-      } else if (makersOfPods.has(of) && subresource === "") {
-        const template = templateOf(object as KubeObject);
+      } else {
+        const path = templatePathOf(write);
+        const template = path === undefined ? undefined : templateAt(path, object);
         if (template === undefined || isExempt(write, template.spec)) return;
         judge(write, policyIn(write, await namespaceOf(write), defaults), factsOf(template), false, count);
       }
@@ -189,12 +181,4 @@ function hasOtherPrograms(pod: Pod, old: Pod): boolean {
 
 function factsOf({ metadata, spec }: { readonly metadata?: corev1.Pod["metadata"]; readonly spec?: corev1.PodSpec | undefined }): PodFacts {
   return { annotations: metadata?.annotations ?? {}, spec: spec ?? { containers: [] } };
-}
-
-function templateOf(maker: KubeObject): corev1.PodTemplateSpec | undefined {
-  const { spec, template } = maker as {
-    template?: corev1.PodTemplateSpec;
-    spec?: { template?: corev1.PodTemplateSpec; jobTemplate?: { spec?: { template?: corev1.PodTemplateSpec } } };
-  };
-  return template ?? spec?.template ?? spec?.jobTemplate?.spec?.template;
 }
