@@ -5,6 +5,8 @@ export interface Accepted {
   readonly kind: RegExp;
   /** Words that occur in exactly one row of the table in docs/concepts/differences.md. */
   readonly row: string;
+  /** Only against releases before this one. */
+  readonly before?: string;
 }
 
 export const accepted: readonly Accepted[] = [
@@ -12,6 +14,9 @@ export const accepted: readonly Accepted[] = [
   { kind: /^Table\.columnDefinitions\.description: differs/, row: "Discovery, OpenAPI and responses have" },
   // Such as a change to ExternalName of a Service that was created through its status, and so has no cluster IP.
   { kind: /^response (PUT|PATCH) \*\.code: 0 upstream/, row: "panics" },
+  // Older releases are compared for what they accept. Their rejections are worded, and their custom resources decoded, as in 1.36.
+  { kind: /^Status Invalid\.details\.causes\./, row: "Discovery, OpenAPI and responses have", before: "1.36" },
+  { kind: /^audit object\.metadata\.creationTimestamp: only upstream/, row: "Discovery, OpenAPI and responses have", before: "1.34" },
 ];
 
 /** What is masked before the comparison although upstream repeats it, and the row that allows that. */
@@ -21,4 +26,5 @@ export const masked: Readonly<Record<string, string>> = {
   "auditHeadersOf in audit-log.ts": "A patch that is not JSON",
 };
 
-export const isAccepted = (difference: Difference): boolean => accepted.some(({ kind }) => kind.test(difference.kind));
+export const isAccepted = (difference: Difference, release: string): boolean =>
+  accepted.some(({ kind, before }) => (before === undefined || release < before) && kind.test(difference.kind));

@@ -38,6 +38,7 @@ export async function runAgainstUpstream(options: RunOptions): Promise<boolean> 
       const recordable = new Map<Scenario, Observation>();
       const { agreed, accepted, unrepeated, failures } = await runTwins(scenarios, {
         playBoth,
+        release: releaseOf(options.directory),
         lanes: modes[mode].lanes,
         shrinkAttemptsMax,
         onAgreed: (scenario, observation) => options.record === "" || recordable.set(scenario, observation),

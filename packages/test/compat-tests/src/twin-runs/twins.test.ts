@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { accepted, masked } from "./accepted.js";
+import { accepted, isAccepted, masked } from "./accepted.js";
 import { compare } from "./compare.js";
 import { Normalizer } from "./normalize.js";
 import type { Observation } from "./observe.js";
@@ -14,7 +14,7 @@ const step = (code: number, body: object = {}): Observation[number] => ({ respon
 async function run(playBoth: (scenario: Scenario) => Observations): Promise<TwinResult & { findings: Finding[] }> {
   const findings: Finding[] = [];
   const onFinding = (finding: Finding) => findings.push(finding);
-  const options = { lanes: 2, shrinkAttemptsMax: 50, onFinding, onAgreed: () => {}, onProgress: () => {} };
+  const options = { release: "1.36", lanes: 2, shrinkAttemptsMax: 50, onFinding, onAgreed: () => {}, onProgress: () => {} };
   return { ...(await runTwins([scenario], { ...options, playBoth: async (one) => playBoth(one) })), findings };
 }
 
@@ -26,6 +26,11 @@ it("has one row in the table of differences for each accepted difference", () =>
   expect(rows.length).toBeGreaterThan(2);
   const named = [...accepted.map(({ row }) => row), ...Object.values(masked)];
   expect(named.filter((row) => rows.filter((line) => line.includes(row)).length !== 1)).toEqual([]);
+});
+
+it("accepts other causes of a rejection only from older releases", () => {
+  const difference = { kind: "Status Invalid.details.causes.spec: only upstream", step: 0, path: [], upstream: true, lenj: undefined };
+  expect(["1.35", "1.36"].map((release) => isAccepted(difference, release))).toEqual([true, false]);
 });
 
 it("generates the same plain data from a seed, and from a scenario's name", () => {

@@ -22,6 +22,7 @@ export interface Finding {
 
 export interface TwinOptions {
   readonly playBoth: PlayBoth;
+  readonly release: string;
   /** How many scenarios run side by side. */
   readonly lanes: number;
   readonly shrinkAttemptsMax: number;
@@ -67,10 +68,11 @@ export async function runTwins(scenarios: readonly Scenario[], options: TwinOpti
     if (differences.length === 0) {
       result.agreed++;
       options.onAgreed(scenario, both.upstream);
-    } else if (differences.every(isAccepted)) result.accepted++;
+    } else if (differences.every((difference) => isAccepted(difference, options.release))) result.accepted++;
     const firstOfEachKind = new Map(differences.toReversed().map((difference) => [difference.kind, difference]));
     for (const [kind, difference] of firstOfEachKind) {
-      if (!isAccepted(difference)) getOrInsert(examples, kind, () => []).push({ scenario: upTo(scenario, difference), difference });
+      if (!isAccepted(difference, options.release))
+        getOrInsert(examples, kind, () => []).push({ scenario: upTo(scenario, difference), difference });
     }
   });
   options.onProgress(`${scenarios.length} scenarios played; checking ${examples.size} kinds of difference`);
