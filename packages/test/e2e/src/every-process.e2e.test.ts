@@ -66,7 +66,8 @@ describeLab("every process", () => {
           };
           const [healthz, livez, readyz, metrics] = await Promise.all(["/healthz", "/livez", "/readyz", "/metrics"].map(ask));
           // kube-proxy responds with a document.
-          const short = (text = ""): string => (kind === "proxy" ? text.replace(/^\{[^{]*"healthy":true,"status":\{"IPv4":.*\}/, "ok") : text);
+          const short = (text = ""): string =>
+            kind === "proxy" ? text.replace(/^\{[^{]*"healthy":true,"status":\{"IPv4":.*\}/, "ok") : text;
           return {
             name,
             healthz: short(healthz),
