@@ -121,6 +121,14 @@ describeEachRuntime("streams of pods", (runtime, image) => {
     },
   );
 
+  it("ends a terminal whose command exits at once, every time", async () => {
+    const request = { transport: "ws", protocol: "v5.channel.k8s.io", tty: true } as const;
+    for (let round = 0; round < 10; round += 1) {
+      const results = await Promise.all(Array.from({ length: 8 }, () => command(request, "sh", "-c", "exit 5")));
+      for (const { status } of results) expect(status).toContain('"message":"5"');
+    }
+  });
+
   it.each([
     ["ws", "v4.channel.k8s.io"],
     ["ws", "v4.base64.channel.k8s.io"],

@@ -150,8 +150,10 @@ function emitTerminalMain(program: Program, launch: ExecLaunch, pid: Variable): 
   const helper = program.variable();
   emitCopyHelper(program, masterDescriptor, 1, { pid: outputHelper });
   if (launch.stdin) emitCopyHelper(program, 0, masterDescriptor, { pid: helper });
+  // E2. The control helper outlives a launcher that exits before the helper first runs, so it must not inherit the streams.
+  for (const descriptor of [0, 1, 2]) program.call("close", [descriptor], { onError: "ignore" });
   emitControlHelper(program, controlDescriptor, masterDescriptor, helper);
-  for (const descriptor of [masterDescriptor, 0, 1, 2]) program.call("close", [descriptor], { onError: "ignore" });
+  program.call("close", [masterDescriptor], { onError: "ignore" });
   emitWaitAndReport(program, pid, [outputHelper]);
 }
 
