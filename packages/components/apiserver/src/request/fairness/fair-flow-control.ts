@@ -2,6 +2,7 @@
 //
 // FC1. Every request finds a level: what no schema is about, or whose level is missing, goes to one of last resort.
 // FC2. Long-running requests are sorted, too, but hold no seat.
+// FC3. The level of a lab's `throttle` fault admits nothing. No spec can say that, because a level without seats admits one request.
 // Source: k8s.io/apiserver pkg/util/flowcontrol/apf_controller.go.
 import type { Clock } from "@lenj/base";
 import type { flowcontrolv1 } from "@lenj/proto/k8s";
@@ -85,6 +86,7 @@ export function fairFlowControl(options: FairFlowControlOptions): FlowControl {
         throw error;
       };
       try {
+        if (configurations.get(name)?.metadata?.labels?.["lenj.dev/fault"] === "refuse") throw new Overloaded(1);
         const taken = (levels.get(name) as PriorityLevel).take(schema === undefined ? "" : flowOf(schema, attributes), signal);
         return taken instanceof Promise ? taken.then(seat, (error) => reject(error, "time-out")) : seat(taken);
       } catch (error) {

@@ -107,6 +107,14 @@ describe("fairFlowControl()", () => {
     return { isLongRunning: false, actor: attributes.user, attributesFor: () => attributes } as unknown as RequestRecord;
   };
 
+  it("rejects even a single request at the level of a lab's throttle", () => {
+    const reader = new MemoryReader();
+    const control = fairFlowControl({ reader, clock: new ManualClock(), seatsMax: 4, waitMsMax: 1 });
+    const metadata = { name: "catch-all", labels: { "lenj.dev/fault": "refuse" } };
+    reader.put({ group, resource: "prioritylevelconfigurations" }, { metadata, spec: { type: "Limited" } } as KubeObject);
+    expect(() => control.admit(request("bob"), signal)).toThrow("Too many requests");
+  });
+
   it("sorts by precedence and gives each level its share of the seats", async () => {
     const reader = new MemoryReader();
     const metrics = new Registry();
