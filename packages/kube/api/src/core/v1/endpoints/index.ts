@@ -50,7 +50,7 @@ function formatEndpoints({ subsets }: corev1.Endpoints): string {
     if (ports.length === 0) return addresses.map(({ ip }) => ip ?? "");
     return ports.flatMap((port) => addresses.map(({ ip }) => ((ip ?? "").includes(":") ? `[${ip}]:${port.port}` : `${ip}:${port.port}`)));
   });
-  if (all.length === 0) return "<none>";
+  if (!subsets?.length) return "<none>";
   const more = all.length > shownMax ? ` + ${all.length - shownMax} more...` : "";
   return all.slice(0, shownMax).join(",") + more;
 }
