@@ -73,7 +73,8 @@ describe("after the store was restored to a lower revision", () => {
     expect((await send(cluster, "DELETE", "/before", {})).code).toBe(200);
     for (let number = 0; number < 20; number += 1) await send(cluster, "POST", "", { metadata: { name: `after-${number}` } });
     let isOpen = false;
-    const watch = cluster.fetch(`${configMaps}?watch=true`, { onOpen: () => (isOpen = true) });
+    // Without a version, the watch would first ask the store for one, and could get it from the restored store.
+    const watch = cluster.fetch(`${configMaps}?watch=true&resourceVersion=0`, { onOpen: () => (isOpen = true) });
     await until(() => isOpen, "the watch is open");
 
     await ended(cluster.store, "SIGKILL");
