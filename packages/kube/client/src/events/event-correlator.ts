@@ -1,7 +1,7 @@
 // Decides what becomes of an observed event: a new Event object, a higher count on an old one, or nothing.
 //
 // C1. Similar events (same source, object, type, reason) with ten or more different messages within ten minutes are
-//     folded into one whose message says so.
+//     folded into one whose message says so. Nine messages are remembered, and a repeat of one of those is not folded.
 // C2. Equal events raise the count of the first one.
 // C3. One source and object may write 25 events at once and then one every five minutes; the rest is dropped.
 // Memory is bounded: the oldest of ENTRIES_MAX keys is forgotten, which at worst makes a new Event object.
@@ -20,20 +20,19 @@ export interface ObservedEvent {
   readonly type: string;
   readonly reason: string;
   readonly message: string;
+  readonly annotations?: Readonly<Record<string, string>> | undefined;
   readonly nowMs: number;
 }
 
 export type EventDecision =
   | { readonly verb: "drop" }
   | { readonly verb: "create"; readonly key: string; readonly message: string; readonly isAggregate: boolean }
-  | {
+  | ({
       readonly verb: "update";
       readonly key: string;
       readonly message: string;
       readonly isAggregate: boolean;
-      readonly name: string;
-      readonly count: number;
-    };
+    } & Readonly<Written>);
 
 interface Aggregate {
   messages: Set<string>;
@@ -42,6 +41,7 @@ interface Aggregate {
 interface Written {
   name: string;
   count: number;
+  firstMs: number;
 }
 interface Bucket {
   tokens: number;
@@ -63,17 +63,12 @@ export class EventCorrelator {
       return { verb: "drop" };
     }
     if (written === undefined) return { verb: "create", key, message, isAggregate };
-    return { verb: "update", key, message, isAggregate, name: written.name, count: written.count + 1 };
+    return { verb: "update", key, message, isAggregate, ...written, count: written.count + 1 };
   }
 
   /** The Event object that now stands for `key`. */
-  onWritten(key: string, written: { readonly name: string; readonly count: number }): void {
-    remember(this.#written, key, { ...written });
-  }
-
-  /** The Event object for `key` is gone from the server (its hour passed). */
-  onGone(key: string): void {
-    this.#written.delete(key);
+  onWritten(key: string, { name, count, firstMs }: Written): void {
+    remember(this.#written, key, { name, count, firstMs });
   }
 
   #aggregate(event: ObservedEvent): { message: string; isAggregate: boolean } {
@@ -81,9 +76,11 @@ export class EventCorrelator {
     let aggregate = this.#aggregates.get(key);
     if (aggregate === undefined || event.nowMs - aggregate.lastMs > AGGREGATE_WITHIN_MS) aggregate = { messages: new Set(), lastMs: 0 };
     aggregate.lastMs = event.nowMs;
-    if (aggregate.messages.size < AGGREGATE_AT_MESSAGES) aggregate.messages.add(event.message);
+    aggregate.messages.add(event.message);
     remember(this.#aggregates, key, aggregate);
     const isAggregate = aggregate.messages.size >= AGGREGATE_AT_MESSAGES;
+    const [oldest = ""] = aggregate.messages;
+    if (isAggregate) aggregate.messages.delete(oldest);
     return { isAggregate, message: isAggregate ? `(combined from similar events): ${event.message}` : event.message };
   }
 

@@ -46,6 +46,14 @@ describe("EventSink", () => {
     await sink.close();
   });
 
+  it("writes an event's annotations", async () => {
+    const { sink, recorder, events } = setUp();
+    recorder.event(pod, "Warning", "Evicted", "text", { starved_resource: "memory" });
+    await settle(10);
+    expect(events()).toMatchObject([{ metadata: { annotations: { starved_resource: "memory" } } }]);
+    await sink.close();
+  });
+
   it("counts equal events on one object", async () => {
     const { clock, sink, recorder, events } = setUp();
     for (let turn = 0; turn < 3; turn += 1) {
@@ -85,6 +93,26 @@ describe("EventSink", () => {
     recorder.event(pod, "Normal", "Pulled", "text");
     await settle(10);
     expect(events().map(({ count }) => count)).toEqual([31, 1]);
+    await sink.close();
+  });
+
+  it("does not fold a message that is repeated after the tenth", async () => {
+    const { sink, recorder, events } = setUp();
+    for (const turn of [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 9]) recorder.event(pod, "Warning", "Failed", `attempt ${turn}`);
+    await settle(50);
+    expect(events().map(({ message }) => message)).toContain("attempt 9");
+    await sink.close();
+  });
+
+  it("creates a deleted Event again with its count and first time", async () => {
+    const { clock, client, sink, recorder, events } = setUp();
+    recorder.event(pod, "Warning", "Failed", "text");
+    await settle(10);
+    await client.delete(resources.events, { namespace: "shop", name: events()[0]?.metadata?.name ?? "" });
+    clock.advance(5_000);
+    recorder.event(pod, "Warning", "Failed", "text");
+    await settle(10);
+    expect(events()).toMatchObject([{ count: 2, firstTimestamp: "2026-01-01T00:00:00Z", lastTimestamp: "2026-01-01T00:00:05Z" }]);
     await sink.close();
   });
 });

@@ -22,7 +22,7 @@ export type EventType = "Normal" | "Warning";
 
 export interface EventRecorder {
   /** Queues an event; never blocks or throws. `reason` is one UpperCamelCase word, and `message` a sentence for people. */
-  event(object: corev1.ObjectReference, type: EventType, reason: string, message: string): void;
+  event(object: corev1.ObjectReference, type: EventType, reason: string, message: string, annotations?: ObservedEvent["annotations"]): void;
 }
 
 export interface EventRecorderOptions {
@@ -63,8 +63,8 @@ export class EventSink {
   recorder(component: string, host?: string): EventRecorder {
     const source = { component, ...(host !== undefined && { host }) };
     return {
-      event: (object, type, reason, message) => {
-        const isQueued = this.#queue.offer({ object, source, type, reason, message, nowMs: this.#options.clock.wallMs() });
+      event: (object, type, reason, message, annotations) => {
+        const isQueued = this.#queue.offer({ object, source, type, reason, message, annotations, nowMs: this.#options.clock.wallMs() });
         if (!isQueued) this.#options.logger.debug("Event dropped", { reason, object: object.name });
       },
     };
@@ -120,12 +120,13 @@ export class EventSink {
         return;
       } catch (error) {
         if (!isNotFound(error)) throw error;
-        this.#correlator.onGone(decision.key);
       }
     }
-    const object = this.#newEvent(event, decision, namespace);
+    // An Event that was deleted or has expired comes back with its count and its first time.
+    const { count, firstMs } = decision.verb === "update" ? decision : { count: 1, firstMs: event.nowMs };
+    const object = { ...this.#newEvent(event, decision, namespace), count, firstTimestamp: formatTime(firstMs) };
     await this.#options.client.create(resources.events, object, { signal });
-    this.#correlator.onWritten(decision.key, { name: object.metadata.name, count: 1 });
+    this.#correlator.onWritten(decision.key, { name: object.metadata.name, count, firstMs });
   }
 
   #newEvent(
@@ -133,20 +134,21 @@ export class EventSink {
     { message, isAggregate }: { message: string; isAggregate: boolean },
     namespace: string,
   ): corev1.Event & { metadata: { name: string } } {
-    const at = formatTime(event.nowMs);
     // Nanoseconds as upstream; the sequence keeps names apart that fall into one millisecond.
     const stamp = BigInt(Math.floor(event.nowMs)) * 1_000_000n + BigInt(this.#sequence++ % 1_000_000);
     return {
       apiVersion: "v1",
       kind: "Event",
-      metadata: { name: `${event.object.name ?? ""}.${stamp.toString(16)}`, namespace },
+      metadata: {
+        name: `${event.object.name ?? ""}.${stamp.toString(16)}`,
+        namespace,
+        ...(!isAggregate && defined({ annotations: event.annotations })),
+      },
       involvedObject: event.object,
       reason: event.reason,
       message,
       source: event.source,
-      firstTimestamp: at,
-      lastTimestamp: at,
-      count: 1,
+      lastTimestamp: formatTime(event.nowMs),
       type: event.type,
       ...(!isAggregate && { reportingComponent: event.source.component ?? "", reportingInstance: event.source.host ?? "" }),
     };
