@@ -27,4 +27,9 @@ describe("parseDiscovery()", () => {
     ]);
     expect(() => parseDiscovery([{ kind: "APIVersions" }])).toThrow("expected APIGroupDiscoveryList, got APIVersions");
   });
+
+  it("lists group versions without resources, in order", () => {
+    const { groupVersions } = parseDiscovery([document("custom.metrics.k8s.io", { version: "v1beta2" }, { version: "v1beta1" })]);
+    expect(groupVersions).toEqual(["custom.metrics.k8s.io/v1beta2", "custom.metrics.k8s.io/v1beta1"]);
+  });
 });

@@ -17,6 +17,8 @@ export interface Discovery {
   readonly resources: readonly ServedResource[];
   /** Group versions such as "metrics.k8s.io/v1beta1" whose server does not respond, so their resources are unknown. */
   readonly stale: readonly string[];
+  /** All group versions, also those without resources. Those of one group are in the server's order of preference. */
+  readonly groupVersions?: readonly string[];
 }
 
 export interface DiscoveryClient {
@@ -47,13 +49,16 @@ export interface GroupDiscoveryList {
 export function parseDiscovery(documents: readonly GroupDiscoveryList[]): Discovery {
   const found = new Map<string, ServedResource>();
   const stale: string[] = [];
+  const groupVersions: string[] = [];
   for (const { kind, items = [] } of documents) {
     if (kind !== "APIGroupDiscoveryList")
       throw new Error(`Cannot read the server's resources: expected APIGroupDiscoveryList, got ${kind ?? "nothing"}`);
     for (const { metadata, versions = [] } of items) {
       const group = metadata?.name ?? "";
       for (const { version, freshness, resources = [] } of versions) {
-        if (freshness === "Stale") stale.push(group === "" ? version : `${group}/${version}`);
+        const groupVersion = group === "" ? version : `${group}/${version}`;
+        groupVersions.push(groupVersion);
+        if (freshness === "Stale") stale.push(groupVersion);
         for (const { resource, responseKind, scope, verbs = [], subresources = [], shortNames } of resources) {
           const id = `${group}/${resource}`;
           const preferred = found.get(id);
@@ -75,5 +80,5 @@ export function parseDiscovery(documents: readonly GroupDiscoveryList[]): Discov
       }
     }
   }
-  return { resources: [...found.values()], stale };
+  return { resources: [...found.values()], stale, groupVersions };
 }
