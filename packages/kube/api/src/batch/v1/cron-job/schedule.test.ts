@@ -14,6 +14,7 @@ describe("parseCronSchedule()", () => {
     ["30 9-17/4 * * mon-fri", ["2026-01-01T09:30", "2026-01-01T13:30", "2026-01-01T17:30"]],
     ["0 0 29 2 *", ["2028-02-29T00:00", "2032-02-29T00:00"]],
     ["0 0 13 * fri", ["2026-01-02T00:00", "2026-01-09T00:00", "2026-01-13T00:00"]],
+    ["*-1-2 * * * *", ["2026-01-01T00:01"]],
     ["@monthly", ["2026-02-01T00:00", "2026-03-01T00:00"]],
     ["@every 1h30m", ["2026-01-01T01:30", "2026-01-01T03:00"]],
     ["0 0 30 2 *", []],
@@ -40,6 +41,10 @@ describe("parseCronSchedule()", () => {
     ["5-1 * * * *", "beginning of range (5) beyond end of range (1): 5-1"],
     ["*/0 * * * *", "step of range should be a positive number: */0"],
     ["x * * * *", 'failed to parse int from x: strconv.Atoi: parsing "x": invalid syntax'],
+    [" ", "expected exactly 5 fields, found 0: []"],
+    ["@every 1d", 'failed to parse duration @every 1d: time: unknown unit "d" in duration "1d"'],
+    ["x/y/z * * * *", "failed to parse int from x"],
+    ["*/99999999999999999999 * * * *", "value out of range"],
     ["@often", "unrecognized descriptor: @often"],
   ])("refuses %s", (text, message) => {
     expect(() => parseCronSchedule(text)).toThrow(message);

@@ -53,10 +53,10 @@ interface Field {
 /** Throws an Error that says what is wrong. */
 export function parseCronSchedule(text: string, timeZone?: string): CronSchedule {
   if (text === "") throw new Error("empty spec string");
-  if (text.startsWith("@every ")) return every(text.slice("@every ".length));
+  if (text.startsWith("@every ")) return every(text);
   const expression = text.startsWith("@") ? named[text] : text;
   if (expression === undefined) throw new Error(`unrecognized descriptor: ${text}`);
-  const parts = expression.trim().split(/\s+/);
+  const parts = expression.match(/\P{White_Space}+/gu) ?? [];
   if (parts.length !== 5) throw new Error(`expected exactly 5 fields, found ${parts.length}: [${parts.join(" ")}]`);
   const [minute, hour, day, month, weekday] = Object.values(bounds).map((range, position) => parseField(parts[position] ?? "", range)) as [
     Field,
@@ -147,8 +147,12 @@ function search(fromMs: number, units: readonly Unit[], read: (atMs: number) => 
 }
 
 function every(text: string): CronSchedule {
-  const periodMs = Math.max(1_000, Math.floor(Number(parseDurationNs(text)) / 1e9) * 1_000);
-  return { next: (afterMs) => Math.floor(afterMs / 1_000) * 1_000 + periodMs };
+  try {
+    const periodMs = Math.max(1_000, Math.floor(Number(parseDurationNs(text.slice("@every ".length))) / 1e9) * 1_000);
+    return { next: (afterMs) => floor(afterMs, 1_000) + periodMs };
+  } catch (error) {
+    throw new Error(`failed to parse duration ${text}: ${(error as Error).message}`);
+  }
 }
 
 function parseField(text: string, range: Bounds): Field {
@@ -157,13 +161,13 @@ function parseField(text: string, range: Bounds): Field {
   for (const part of text.split(",").filter((entry) => entry !== "")) {
     const [ends = "", stepText, ...more] = part.split("/");
     const [low = "", high, ...rest] = ends.split("-");
-    if (more.length > 0) throw new Error(`too many slashes: ${part}`);
-    if (rest.length > 0) throw new Error(`too many hyphens: ${part}`);
     const isStar = low === "*" || low === "?";
-    const step = stepText === undefined ? 1 : parseNumber(stepText, {});
     const first = isStar ? range.min : parseNumber(low, range);
+    if (rest.length > 0 && !isStar) throw new Error(`too many hyphens: ${part}`);
     const single = stepText === undefined ? first : range.max;
     const last = isStar ? range.max : high === undefined ? single : parseNumber(high, range);
+    if (more.length > 0) throw new Error(`too many slashes: ${part}`);
+    const step = stepText === undefined ? 1 : parseNumber(stepText, {});
     if (first < range.min) throw new Error(`beginning of range (${first}) below minimum (${range.min}): ${part}`);
     if (last > range.max) throw new Error(`end of range (${last}) above maximum (${range.max}): ${part}`);
     if (first > last) throw new Error(`beginning of range (${first}) beyond end of range (${last}): ${part}`);
@@ -177,10 +181,11 @@ function parseField(text: string, range: Bounds): Field {
 function parseNumber(text: string, { min = 0, names = [] }: Partial<Bounds>): number {
   const position = names.indexOf(text.toLowerCase());
   if (position >= 0) return position + min;
-  if (/^-\d+$/.test(text)) throw new Error(`negative number (${text}) not allowed: ${text}`);
-  if (!/^\+?\d+$/.test(text))
-    throw new Error(`failed to parse int from ${text}: strconv.Atoi: parsing ${JSON.stringify(text)}: invalid syntax`);
-  return Number(text);
+  const value = Number(text);
+  const problem = !/^[+-]?\d+$/.test(text) ? "invalid syntax" : Math.abs(value) >= 2 ** 63 ? "value out of range" : undefined;
+  if (problem !== undefined) throw new Error(`failed to parse int from ${text}: strconv.Atoi: parsing ${JSON.stringify(text)}: ${problem}`);
+  if (value < 0) throw new Error(`negative number (${value}) not allowed: ${text}`);
+  return value;
 }
 
 /** From a time in whole seconds to what the zone's clocks show, as if that were UTC. */
