@@ -98,7 +98,7 @@ class Placing {
     const placed = placePod({ ...pod, spec: { containers: [], ...pod.spec, nodeName } });
     const node = this.#snapshot.nodes.find(({ name }) => name === nodeName) as NodeInfo;
     for (const { volumes, devices } of defaultPlugins.flatMap((plugin) => plugin.prepare?.(placed, node, this.#snapshot) ?? [])) {
-      for (const volume of volumes) this.#taken.volumes.add(volume);
+      for (const { metadata } of volumes) if (!metadata?.namespace) this.#taken.volumes.add(metadata?.name ?? "");
       this.#taken.devices.push(...[...(devices?.values() ?? [])].flat());
     }
     this.#changePods(nodeName, (pods) => [...pods, placed]);

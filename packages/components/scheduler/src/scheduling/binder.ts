@@ -3,9 +3,11 @@
 // BD1. A pod is bound after its volumes and devices: they are chosen or made for its node, and no other pod waits for that.
 // BD2. At most BINDINGS_MAX bindings are under way: more would only wait at the api-server, until their time is up.
 // BD3. What a binding that fails had taken is free again before `bind` returns.
+
 import { type Clock, delay, type Logger, messageOf } from "@lenj/base";
 import { type ApiClient, isConflict, isNotFound, objectName, resources } from "@lenj/client";
 import type { WriteCause } from "@lenj/client/cause";
+import { defaultEmulation, type Emulation, isGateOn } from "@lenj/component-base/emulation";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
 import type { NewClaim, Preparation, QueuedPod } from "@lenj/scheduler-framework";
 import type { ClusterCache } from "@lenj/scheduler-framework/cache";
@@ -23,6 +25,7 @@ export interface BinderPorts {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly cache: ClusterCache;
+  readonly emulation?: Emulation | undefined;
   readonly recordEvent: RecordEvent;
   /** Called when a binding fails for a pod that still needs a node. */
   readonly onFailure: (queued: QueuedPod, message: string) => void;
@@ -62,7 +65,7 @@ export class Binder {
     try {
       if (preparations.length > 0) {
         this.#waiting.add(objectName(pod));
-        await this.#announce(pod, node, stop);
+        if (isGateOn("NominatedNodeNameForExpectation", this.#ports.emulation ?? defaultEmulation)) await this.#announce(pod, node, stop);
         const cause = { revisions: causes, because: `pod ${name} needs it on ${node}` };
         for (const preparation of preparations)
           await this.#prepare(pod, node, preparation, stop, cause).catch((error: unknown) => {

@@ -1,10 +1,12 @@
 // The scheduling loop on an API server of the same process, under a manual clock.
+
 import { TestServer } from "@lenj/apiserver/testing";
 import { SeededRandom, silentLogger } from "@lenj/base";
 import { ManualClock } from "@lenj/base/testing";
 import { InformerFactory, resources } from "@lenj/client";
 import { FaultyClient, settle } from "@lenj/client/testing";
 import type { corev1 } from "@lenj/proto/k8s";
+import type { Plugin } from "@lenj/scheduler-framework";
 import type { Profile } from "@lenj/scheduler-framework/config";
 import { defaultPlugins } from "@lenj/scheduler-framework/plugins";
 import { Registry } from "prom-client";
@@ -16,6 +18,8 @@ export interface TestLoop {
   readonly link: FaultyClient;
   /** Such as "Scheduled web". */
   readonly events: string[];
+  /** The node of each decision so far. */
+  readonly chosen: string[];
   pass(ms: number): Promise<void>;
   close(): Promise<void>;
   read(name: string): corev1.Pod | undefined;
@@ -36,6 +40,8 @@ export async function start(
       metadata: { name },
       status: { allocatable: { cpu: "1", memory: "1Gi", pods: "10", "example.com/snow": "1" } },
     } as corev1.Node);
+  const chosen: string[] = [];
+  const witness: Plugin = { name: "Witness", weight: 0, wakesOn: [], prepare: (_pod, { name }) => void chosen.push(name) };
   const link = new FaultyClient(client, { clock });
   const loop = new SchedulingLoop({
     client: link,
@@ -45,7 +51,7 @@ export async function start(
     logger: silentLogger,
     metrics: new Registry(),
     recordEvent: ({ metadata }, reason) => events.push(`${reason} ${metadata?.name}`),
-    profiles: [{ schedulerName: "default-scheduler", plugins: defaultPlugins, isPreempting: true }, ...more],
+    profiles: [{ schedulerName: "default-scheduler", plugins: [...defaultPlugins, witness], isPreempting: true }, ...more],
     initialBackoffMs: 1_000,
     maxBackoffMs: 10_000,
     extenders,
@@ -66,7 +72,7 @@ export async function start(
   };
   const read = (name: string): corev1.Pod | undefined =>
     client.objects<corev1.Pod>(resources.pods).find(({ metadata }) => metadata?.name === name);
-  return { client, link, events, pass, close, read };
+  return { client, link, events, chosen, pass, close, read };
 }
 
 export const pod = (name: string, priority: number, cpu = "800m", spec: Partial<corev1.PodSpec> = {}): corev1.Pod => ({

@@ -5,9 +5,14 @@ import type { Emulation } from "./feature-gates.js";
 /** Each change, and the first release with it. */
 const changes = {
   autoscalerReportsBinaryMemory: "1.34",
+  oversizedPodsSkipPreemption: "1.34",
+  schedulerHidesTaints: "1.34",
+  schedulerRewordsExclusiveClaims: "1.34",
   containerBackOffAwaitsItsEnd: "1.35",
   statefulSetEventsAreCapitalized: "1.35",
   attachEventsWaitForDetach: "1.35",
+  schedulerScoresDeviceAlternatives: "1.35",
+  undecodableOptionsAreBadRequests: "1.35",
   autoscalerMarksItsOwnZero: "1.36",
   balanceScoresTheGain: "1.36",
   deviceSearchTimeoutIsAnError: "1.36",

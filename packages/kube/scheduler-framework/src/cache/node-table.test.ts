@@ -23,3 +23,16 @@ it("knows a pod by its new labels, and the node's room as before", () => {
   expect(table.remove("web")).toBe(true);
   expect([table.node("a")?.requested.milliCPU, [...table.families.all()]]).toEqual([0, []]);
 });
+
+it("frees what a pod gave up in a resize that no condition announced", () => {
+  const table = new NodeTable();
+  table.putNode(node("a").node);
+  const taken = ["900m", "100m"].map((cpu) => {
+    const status = {
+      containerStatuses: [{ name: "c", ready: true, restartCount: 0, image: "", imageID: "", resources: { requests: { cpu } } }],
+    };
+    table.place("web", "a", { ...pod({ requests: { cpu: "100m" } }), status });
+    return table.node("a")?.requested.milliCPU;
+  });
+  expect(taken).toEqual([900, 100]);
+});

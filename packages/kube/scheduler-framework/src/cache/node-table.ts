@@ -3,10 +3,12 @@
 // NT1. A pod whose node is not known yet is kept for it.
 // NT2. What was handed out by `nodes` does not change any more.
 // Complexity: a pod placed or taken away costs what one node's list of pods costs; a snapshot after it, a copy of the list of nodes.
+
 import type { corev1 } from "@lenj/proto/k8s";
 import { createNodeInfo, type NodeChanges, type NodeInfo, type PlacedPod, placePod, withoutPod, withPod } from "../core/node-snapshot.js";
 import { NodeStats } from "../core/node-stats.js";
 import { familyOf, PodFamilies } from "../core/pod-families.js";
+import { podRequests } from "../core/pod-resources.js";
 
 interface Place {
   readonly node: string;
@@ -149,9 +151,10 @@ export class NodeTable implements NodeChanges {
   }
 }
 
-/** What a placed pod takes changes with its spec alone, unless it is being resized. The rest is its kubelet's. */
-function asksForTheSame({ metadata: a, status: before }: corev1.Pod, { metadata: b, status: now }: corev1.Pod): boolean {
-  return !isResizing(before) && !isResizing(now) && a?.generation === b?.generation;
+/** Only a resize changes what a placed pod takes: first in its spec, and then in its status, with or without a condition in between. */
+function asksForTheSame(a: corev1.Pod, b: corev1.Pod): boolean {
+  const [before, now] = [podRequests(a).actual, podRequests(b).actual];
+  return a.metadata?.generation === b.metadata?.generation && before.milliCPU === now.milliCPU && before.memoryBytes === now.memoryBytes;
 }
 
 /** To its neighbours, and to pods that may have it evicted. */
@@ -162,6 +165,3 @@ function isEquivalent({ metadata: a, status: before }: corev1.Pod, { metadata: b
     JSON.stringify(a?.labels) === JSON.stringify(b?.labels)
   );
 }
-
-const isResizing = (status: corev1.PodStatus | undefined): boolean =>
-  status?.conditions?.some(({ type }) => type === "PodResizePending" || type === "PodResizeInProgress") === true;

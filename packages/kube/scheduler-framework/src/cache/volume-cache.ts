@@ -1,11 +1,13 @@
-// Claims, volumes and classes as the scheduler knows them, without the volumes that it has just taken for a pod.
+// Claims, volumes and classes as the scheduler knows them, with the changes that it has decided on but not seen written.
 //
-// VC1. A taken volume is free again when its pod could not be bound, or when the watch shows whose it is.
-import { type Informer, type InformerFactory, resources } from "@lenj/client";
+// VC1. An assumed object stands for the version that it was made from, which is the precondition of its write.
+import { type Informer, type InformerFactory, objectName, resources } from "@lenj/client";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import type { VolumeView } from "../core/node-snapshot.js";
 
 const BY_NODE = "attachedNode";
+
+type Assumed = corev1.PersistentVolume | corev1.PersistentVolumeClaim;
 
 export class VolumeCache implements VolumeView {
   readonly #claims: Informer<corev1.PersistentVolumeClaim>;
@@ -15,7 +17,8 @@ export class VolumeCache implements VolumeView {
   readonly #drivers: Informer<storagev1.CSIDriver>;
   readonly #capacities: Informer<storagev1.CSIStorageCapacity>;
   readonly #attachments: Informer<storagev1.VolumeAttachment>;
-  readonly #taken = new Set<string>();
+  /** By name. Only claims have a namespace. */
+  readonly #assumed = new Map<string, Assumed>();
 
   constructor(informers: InformerFactory, onChange: () => void) {
     this.#claims = informers.informer<corev1.PersistentVolumeClaim>(resources.persistentVolumeClaims);
@@ -26,6 +29,8 @@ export class VolumeCache implements VolumeView {
     this.#capacities = informers.informer<storagev1.CSIStorageCapacity>(resources.csiStorageCapacities);
     for (const informer of [this.#claims, this.#volumes, this.#classes, this.#capacities, this.#nodes, this.#drivers])
       informer.addHandler({ onAdd: onChange, onUpdate: onChange });
+    const forget = (object: Assumed): void => void this.#assumed.delete(objectName(object));
+    for (const informer of [this.#claims, this.#volumes]) informer.addHandler({ onDelete: forget });
     this.#attachments = informers.informer<storagev1.VolumeAttachment>(resources.volumeAttachments);
     this.#attachments.addIndex(BY_NODE, ({ spec }) => [spec.nodeName]);
     this.#attachments.addHandler({ onDelete: onChange });
@@ -36,18 +41,16 @@ export class VolumeCache implements VolumeView {
   }
 
   claim(namespace: string, name: string): corev1.PersistentVolumeClaim | undefined {
-    return this.#claims.lister.get(namespace, name);
+    return this.#expected(this.#claims.lister.get(namespace, name));
   }
 
   volume(name: string): corev1.PersistentVolume | undefined {
-    return this.#volumes.lister.get(undefined, name);
+    return this.#expected(this.#volumes.lister.get(undefined, name));
   }
 
   volumes(): readonly corev1.PersistentVolume[] {
     const all = this.#volumes.lister.list();
-    if (this.#taken.size === 0) return all;
-    for (const { metadata, spec } of all) if (spec?.claimRef !== undefined) this.#taken.delete(metadata?.name ?? "");
-    return all.filter(({ metadata }) => !this.#taken.has(metadata?.name ?? ""));
+    return this.#assumed.size === 0 ? all : all.map((volume) => this.#expected(volume));
   }
 
   storageClass(name: string): storagev1.StorageClass | undefined {
@@ -70,11 +73,20 @@ export class VolumeCache implements VolumeView {
     return this.#capacities.lister.list();
   }
 
-  take(names: readonly string[]): void {
-    for (const name of names) this.#taken.add(name);
+  take(objects: readonly Assumed[]): void {
+    for (const object of objects) this.#assumed.set(objectName(object), object);
   }
 
-  giveBack(names: readonly string[]): void {
-    for (const name of names) this.#taken.delete(name);
+  giveBack(objects: readonly Assumed[]): void {
+    for (const object of objects) if (this.#assumed.get(objectName(object)) === object) this.#assumed.delete(objectName(object));
+  }
+
+  /** VC1. */
+  #expected<T extends Assumed | undefined>(object: T): T {
+    const assumed = object && this.#assumed.get(objectName(object));
+    if (assumed === undefined) return object;
+    if (assumed.metadata?.resourceVersion === object?.metadata?.resourceVersion) return assumed as T;
+    this.#assumed.delete(objectName(assumed));
+    return object;
   }
 }

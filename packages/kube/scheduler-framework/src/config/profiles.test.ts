@@ -1,4 +1,5 @@
-import { defaultPlugins } from "../plugins/index.js";
+import { configurablePlugins, defaultPlugins } from "../plugins/index.js";
+import { node, pod, scoresOf, snapshotOf } from "../testing/cluster.js";
 import { type Profile, parseConfiguration } from "./profiles.js";
 
 const kind = { apiVersion: "kubescheduler.config.k8s.io/v1", kind: "KubeSchedulerConfiguration" };
@@ -21,7 +22,9 @@ describe("parseConfiguration()", () => {
         },
         {
           schedulerName: "bare",
-          plugins: { multiPoint: { disabled: [{ name: "*" }], enabled: [{ name: "NodeName" }] } },
+          plugins: {
+            multiPoint: { disabled: [{ name: "*" }], enabled: ["PrioritySort", "NodeName", "DefaultBinder"].map((name) => ({ name })) },
+          },
         },
       ],
     }).profiles as [Profile, Profile];
@@ -37,8 +40,8 @@ describe("parseConfiguration()", () => {
     [{ extenders: [{ urlPrefix: "ftp://x" }] }, "extenders[0].urlPrefix: must be a URL"],
     [{ extenders: [{ urlPrefix: "http://x", prioritizeVerb: "p" }] }, "extenders[0].weight: must have a positive weight"],
     [{ percentageOfNodesToScore: 101 }, "percentageOfNodesToScore: not in valid range [0-100]"],
-    [{ profiles: [] }, "profiles: must be a list with at least one entry"],
-    [{ profiles: [{}, {}] }, 'profiles: schedulerName "default-scheduler" is a duplicate'],
+    [{ profiles: {} }, "profiles: must be a list"],
+    [{ profiles: [{ schedulerName: "a" }, { schedulerName: "a" }] }, 'profiles: schedulerName "a" is a duplicate'],
     [
       { profiles: [{ plugins: { score: { disabled: [{ name: "Nonsense" }] } } }] },
       'profiles[0].plugins.score: plugin "Nonsense" does not exist',
@@ -56,4 +59,24 @@ it("lets a single extension point overrule multiPoint wherever it stands, and we
   const document = { apiVersion: "kubescheduler.config.k8s.io/v1", kind: "KubeSchedulerConfiguration", profiles: [{ plugins }] };
   const [profile] = parseConfiguration(document, defaultPlugins).profiles;
   expect([profile?.isPreempting, profile?.plugins.find(({ name }) => name === "TaintToleration")?.weight]).toEqual([false, 1]);
+});
+
+it.each([
+  [{ profiles: [{ plugins: { multiPoint: { disabled: [{ name: "*" }] } } }] }, "queueSort: PrioritySort must be enabled"],
+  [{ profiles: [{ plugins: { bind: { disabled: [{ name: "*" }] } } }] }, "bind: DefaultBinder must be enabled"],
+  [{ profiles: [{ schedulerName: "a" }, {}] }, "profiles[1].schedulerName"],
+  [{ profiles: [{ pluginConfig: [{ name: "DefaultPreemption" }, { name: "DefaultPreemption" }] }] }, "is a duplicate"],
+  [{ podInitialBackoffSeconds: 11 }, "podMaxBackoffSeconds"],
+  [{ parallelism: 0 }, "parallelism"],
+])("refuses %j, with which kube-scheduler does not start", (config, text) => expect(() => read(config)).toThrow(text));
+
+it("takes empty lists and a weight of 0 for the defaults", () => {
+  expect(read({ profiles: [] })).toEqual(read({}));
+  const { NodeResourcesFit: fit, NodeResourcesBalancedAllocation: balance } = configurablePlugins;
+  const scoreWith = (resources: readonly object[]): unknown[] =>
+    [fit?.({ scoringStrategy: { resources } }, ""), balance?.({ resources }, "")].map(
+      (one) => one && scoresOf(one, pod({ requests: { cpu: "100m" } }), snapshotOf([node("a")])),
+    );
+  const both = (weight: number): object[] => ["cpu", "memory"].map((name) => ({ name, weight }));
+  expect([scoreWith([]), scoreWith(both(0))]).toEqual([scoreWith(both(1)), scoreWith(both(1))]);
 });

@@ -82,11 +82,13 @@ export function parseConfiguration(document: unknown, parts: ConfigurationParts 
     throw new Error(
       `must be a KubeSchedulerConfiguration of ${API_VERSION}, not a ${String(config["kind"])} of ${String(config["apiVersion"])}`,
     );
-  const extenders = parseExtenders(listOf(config["extenders"] ?? [], "extenders", 0), parseDuration);
+  const extenders = parseExtenders(listOf(config["extenders"] ?? [], "extenders"), parseDuration);
   const ignored = extenders.flatMap(({ ignoredResources }) => ignoredResources);
   const share = percentageOf(config, "percentageOfNodesToScore", "");
-  const profiles = listOf(config["profiles"] ?? [{}], "profiles").map((profile, position) => {
+  const listed = listOf(config["profiles"] ?? [], "profiles");
+  const profiles = (listed.length === 0 ? [{}] : listed).map((profile, position) => {
     const path = `profiles[${position}]`;
+    if (listed.length > 1 && !(profile as Partial<Profile>).schedulerName) throw new Error(`${path}.schedulerName: must be a name`);
     const known = withArguments(available, configurable, { profile, path, ignored });
     const candidates = candidatesOf(profile, path);
     return {
@@ -98,6 +100,8 @@ export function parseConfiguration(document: unknown, parts: ConfigurationParts 
   const twice = names.find((name, position) => names.indexOf(name) < position);
   if (twice !== undefined) throw new Error(`profiles: schedulerName ${JSON.stringify(twice)} is a duplicate`);
   const [initial, max] = [secondsOf(config, "podInitialBackoffSeconds"), secondsOf(config, "podMaxBackoffSeconds")];
+  if ((max ?? 10) < (initial ?? 1)) throw new Error("podMaxBackoffSeconds: must be greater than or equal to PodInitialBackoffSeconds");
+  if (!(Number(config["parallelism"] ?? 1) > 0)) throw new Error("parallelism: should be an integer value greater than zero");
   return {
     profiles,
     extenders,
@@ -113,17 +117,20 @@ function withArguments(
   { profile, path, ignored }: { readonly profile: unknown; readonly path: string; readonly ignored: readonly string[] },
 ): Plugin[] {
   const given = new Map<string, Record<string, unknown>>();
+  const seen = new Set<unknown>();
   if (ignored.length > 0) given.set(RESOURCES_FIT, { ignoredResources: ignored });
   for (const [position, entry] of ((profile as { pluginConfig?: readonly unknown[] }).pluginConfig ?? []).entries()) {
     const at = `${path}.pluginConfig[${position}]`;
     const { name, args = {} } = fieldsOf(entry, at, ["name", "args"]);
+    if (seen.has(name)) throw new Error(`${at}: ${JSON.stringify(name)} is a duplicate`);
+    seen.add(name);
     if (name === PREEMPTION) continue; // It is no plugin here: see candidatesOf().
     if (typeof name !== "string" || configurable[name] === undefined)
       throw new Error(
         `${at}.name: ${JSON.stringify(name)} takes no arguments here; the configurable plugins are ${[PREEMPTION, ...Object.keys(configurable)].join(", ")}`,
       );
     const own = args as { readonly ignoredResources?: readonly string[] };
-    const all = name === RESOURCES_FIT ? { ignoredResources: [...(own.ignoredResources ?? []), ...ignored] } : {};
+    const all = name === RESOURCES_FIT ? { ignoredResources: ignored.length > 0 ? ignored : own.ignoredResources } : {};
     given.set(name, { ...own, ...all });
   }
   return available.map((plugin) => {
@@ -165,6 +172,16 @@ function parseProfile(value: unknown, path: string, available: readonly Plugin[]
   const known = new Set([...available.map(({ name }) => name), ...fixed, PREEMPTION, "*"]);
   const chosen = new Map(available.map((plugin) => [plugin.name, plugin]));
   let isPreempting = true;
+  for (const [name, own] of [
+    ["PrioritySort", "queueSort"],
+    ["DefaultBinder", "bind"],
+  ]) {
+    const [all, specific] = ["multiPoint", own].map((point) => sets.find(([other]) => other === point)?.[1]);
+    const isOff = (set?: PluginSet): boolean => set?.disabled?.some((one) => one.name === "*") === true;
+    const isOn = (set?: PluginSet): boolean => set?.enabled?.some((one) => one.name === name) === true;
+    if (!isOn(specific) && (isOff(specific) || (isOff(all) && !isOn(all))))
+      throw new Error(`${path}.plugins.${own}: ${name} must be enabled`);
+  }
   for (const [point, { enabled = [], disabled = [] }] of sets) {
     const at = `${path}.plugins.${point}`;
     for (const { name = "" } of [...enabled, ...disabled])
@@ -199,8 +216,8 @@ function percentageOf(fields: Record<string, unknown>, field: string, path: stri
   return value === 0 ? undefined : value;
 }
 
-function listOf(value: unknown, path: string, least = 1): readonly unknown[] {
-  if (!Array.isArray(value) || value.length < least) throw new Error(`${path}: must be a list with at least one entry`);
+function listOf(value: unknown, path: string): readonly unknown[] {
+  if (!Array.isArray(value)) throw new Error(`${path}: must be a list`);
   return value;
 }
 

@@ -50,8 +50,8 @@ export interface Preparation {
   /** Devices that are taken from now on, by the uid of the claim that gets them. */
   readonly devices?: ReadonlyMap<string, readonly DeviceUse[]>;
   readonly claimWrites?: readonly ClaimWrite[];
-  /** Volumes that are taken from now on. */
-  readonly volumes: readonly string[];
+  /** Volumes and claims as the writes will leave them. Later decisions count on that. */
+  readonly volumes: readonly (corev1.PersistentVolume | corev1.PersistentVolumeClaim)[];
   /** Merge patches. */
   readonly writes: readonly { readonly resource: GroupVersionResource; readonly key: ObjectKey; readonly body: object }[];
   /** Whether the pod can be bound now. Throws if it never can. */
@@ -124,7 +124,7 @@ export interface Plugin<State = unknown> {
   /** Runs once the node is chosen. Undefined: the pod can be bound immediately. */
   prepare?(pod: PlacedPod, node: NodeInfo, snapshot: NodeSnapshot): Preparation | undefined;
   /** Runs if no node is feasible (PostFilter), and may deallocate a ResourceClaim whose devices the pod cannot use. */
-  release?(pod: PlacedPod, snapshot: NodeSnapshot, rejections: ReadonlyMap<string, Rejection>): Release;
+  release?(pod: PlacedPod, snapshot: NodeSnapshot, rejections: ReadonlyMap<string, Rejection>): Release | undefined;
 }
 
 export const scoreMax = 100;

@@ -3,6 +3,7 @@
 // N1. A NodeInfo's sums are those of exactly the pods in its list.
 // N2. A snapshot never changes; taking a pod away for a what-if gives another NodeInfo.
 
+import { Quantity } from "@lenj/apimachinery";
 import { lastingContainers } from "@lenj/client/object-state";
 import type { Emulation } from "@lenj/component-base/emulation";
 import type { corev1, metav1, resourcev1, storagev1 } from "@lenj/proto/k8s";
@@ -97,7 +98,7 @@ export interface DeviceView {
 export interface VolumeView {
   claim(namespace: string, name: string): corev1.PersistentVolumeClaim | undefined;
   volume(name: string): corev1.PersistentVolume | undefined;
-  /** All but those that were just taken for a pod. */
+
   volumes(): readonly corev1.PersistentVolume[];
   storageClass(name: string): storagev1.StorageClass | undefined;
   /** What CSI drivers say of a node. */
@@ -149,7 +150,7 @@ export function createNodeInfo(node: corev1.Node, pods: readonly PlacedPod[]): N
       labels: node.metadata?.labels ?? {},
       taints: node.spec?.taints ?? [],
       allocatable: parseResources(allocatable),
-      allocatablePods: Number(allocatable?.["pods"] ?? 0),
+      allocatablePods: Number(Quantity.parse(String(allocatable?.["pods"] ?? 0)).value()),
       images,
     },
     pods,

@@ -134,6 +134,7 @@ export class SchedulingQueue {
     if (place === "active") this.#active.set(known, undefined);
     else if (place === "gated" && !isGated) this.#move(known, "active", "PodUpdate");
     else if (place === "unschedulable") this.#wake(known, "PodUpdate");
+    else if (place === "inFlight") this.#missed.push({ event: "Other", subject: { pod } });
   }
 
   remove(key: string): void {
@@ -272,6 +273,7 @@ export class SchedulingQueue {
   }
 
   #isWokenBy({ pod, rejectedBy, isPreempting }: QueuedPod, { event, subject }: Happening): boolean {
+    if (event === "Other" && subject.pod !== undefined) return subject.pod === pod;
     if (isPreempting && event === "PodDelete" && subject.hasRoomFor?.(pod) === false) return false;
     // Rejected by nobody in particular (no nodes at all): everything is worth a try.
     if (rejectedBy.size === 0 || event === "Other") return true;

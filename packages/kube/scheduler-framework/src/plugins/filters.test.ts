@@ -51,7 +51,7 @@ describe("NodeResourcesFit", () => {
           },
         },
         full,
-        undefined,
+        snapshotOf([]),
       )?.isResolvable;
     };
     expect([isResolvable("900"), isResolvable("1100")]).toEqual([true, false]);

@@ -30,7 +30,7 @@ export const defaultPlugins: readonly Plugin[] = [
   taintToleration as Plugin,
   nodeAffinity,
   nodePorts,
-  nodeResourcesFit,
+  nodeResourcesFit as Plugin,
   volumeRestrictions as Plugin,
   nodeVolumeLimits as Plugin,
   volumeBinding as Plugin,

@@ -32,3 +32,19 @@ it("a pod that shrinks its pod-level request keeps what it has until the node ha
   const shrinking = { ...pod({ name: "other", spec: { resources: { requests: { cpu: "100m" } } } }), status };
   expect(reasonsOn(node("a", { pods: [shrinking] }), { resources: { requests: { cpu: "500m" } } })).toEqual(["Insufficient cpu"]);
 });
+
+it("reads a node's pod limit as a quantity", () => {
+  expect(node("a", { allocatable: { pods: "1k" } }).allocatablePods).toBe(1_000);
+});
+
+it.each([
+  ["1.33", "node(s) had untolerated taint {gpu: yes}", true, undefined],
+  ["1.34", "node(s) had untolerated taint(s)", false, "no new claims to deallocate"],
+] as const)("words its refusals as release %s does", (release, taintReason, isResolvable, remark) => {
+  const nodes = [node("tainted", { taints: [{ key: "gpu", value: "yes", effect: "NoSchedule" }] }), node("small")];
+  const snapshot = { ...snapshotOf(nodes), emulation: { release, gates: {} } };
+  const placed = placePod(pod({ requests: { cpu: "2" } }));
+  const { rejections } = filterNodes(placed, snapshot, defaultPlugins, 0);
+  expect([...rejections.values()]).toMatchObject([{ reasons: [taintReason] }, { isResolvable }]);
+  expect(defaultPlugins.flatMap((plugin) => plugin.release?.(placed, snapshot, rejections) ?? [])[0]?.message).toBe(remark);
+});

@@ -65,6 +65,7 @@ export function createDynamicResources(timeouts: Timeouts): Plugin<State> {
     preFilter: (placed, snapshot) => readState(placed, snapshot, timeouts),
     filter: (_, node, state) => rejectionOn(node, state),
     preScore: (placed, _nodes, snapshot) => {
+      if (!hasChange("schedulerScoresDeviceAlternatives", snapshot.emulation)) return "skip";
       const state = stateOf(placed, snapshot);
       return state?.claims.some(({ spec }) => spec?.devices?.requests?.some(({ firstAvailable }) => firstAvailable)) ? state : "skip";
     },
@@ -75,6 +76,7 @@ export function createDynamicResources(timeouts: Timeouts): Plugin<State> {
       return state && { ...preparationOf(placed.pod, node, state), waitMaxMs: timeouts.bindingMs };
     },
     release: (placed, snapshot, rejections) => {
+      if (!isGateOn("DynamicResourceAllocation", snapshot.emulation ?? defaultEmulation)) return undefined;
       // Upstream's plugin misses its state if an earlier plugin refused the pod, and says so in every such message.
       const [first] = rejections.values();
       if (first?.isPodWide && first.plugin !== name) return { message: "not found", isError: true };

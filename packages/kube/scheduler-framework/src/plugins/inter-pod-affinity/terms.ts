@@ -60,8 +60,9 @@ function compileTerm(owner: corev1.Pod, term: corev1.PodAffinityTerm, weight: nu
   };
 }
 
-/** matchLabelKeys and mismatchLabelKeys add the owner's own values to the selector. */
+/** matchLabelKeys and mismatchLabelKeys add the owner's own values to the selector. In a stored pod, the API server has done so. */
 function withLabelKeys(owner: corev1.Pod, term: corev1.PodAffinityTerm): corev1.PodAffinityTerm["labelSelector"] {
+  if (owner.metadata?.resourceVersion !== undefined) return term.labelSelector;
   const expressions = [
     ...(term.matchLabelKeys ?? []).map((key) => ({ key, operator: "In" as const })),
     ...(term.mismatchLabelKeys ?? []).map((key) => ({ key, operator: "NotIn" as const })),

@@ -11,14 +11,14 @@ export const nodeResourcesBalancedAllocation = createBalancedAllocation(["cpu", 
 
 /** From NodeResourcesBalancedAllocationArgs of the configuration file. */
 export function parseBalancedAllocation(args: unknown, path: string): Plugin {
-  const { resources } = fieldsOf(args, path, ["apiVersion", "kind", "resources"]);
-  if (resources === undefined) return nodeResourcesBalancedAllocation;
-  if (!Array.isArray(resources) || resources.length === 0) throw new Error(`${path}.resources: must be a list with at least one entry`);
+  const { resources = [] } = fieldsOf(args, path, ["apiVersion", "kind", "resources"]);
+  if (!Array.isArray(resources)) throw new Error(`${path}.resources: must be a list`);
+  if (resources.length === 0) return nodeResourcesBalancedAllocation;
   const names = resources.map((one, position) => {
     const at = `${path}.resources[${position}]`;
-    const { name, weight = 1 } = fieldsOf(one, at, ["name", "weight"]);
+    const { name, weight } = fieldsOf(one, at, ["name", "weight"]);
     if (typeof name !== "string" || name === "") throw new Error(`${at}.name: must be the name of a resource`);
-    if (weight !== 1) throw new Error(`${at}.weight: must be 1`);
+    if ((weight || 1) !== 1) throw new Error(`${at}.weight: must be 1`);
     return name;
   });
   const twice = names.findIndex((name, position) => names.indexOf(name) < position);

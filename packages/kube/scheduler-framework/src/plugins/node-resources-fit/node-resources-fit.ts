@@ -1,6 +1,7 @@
+import { hasChange } from "@lenj/component-base/emulation";
 import { fieldsOf } from "../../config/configuration-fields.js";
 import type { Plugin } from "../../core/framework.js";
-import type { DeviceView } from "../../core/node-snapshot.js";
+import type { NodeSnapshot } from "../../core/node-snapshot.js";
 import { parseResources, podRequests } from "../../core/pod-resources.js";
 import { leastAllocated, parseStrategy, scoreResources } from "./scoring-strategy.js";
 
@@ -13,7 +14,7 @@ export function parseNodeResourcesFit(args: unknown, path: string): Plugin {
   const [resources, groups] = [fields["ignoredResources"] ?? [], fields["ignoredResourceGroups"] ?? []] as [string[], string[]];
   const strategy = fields["scoringStrategy"];
   return createNodeResourcesFit(
-    (name) => resources.includes(name) || groups.includes(name.split("/")[0] ?? ""),
+    (name) => name.includes("/") && (resources.includes(name) || groups.includes(name.split("/")[0] ?? "")),
     strategy === undefined ? undefined : parseStrategy(strategy, `${path}.scoringStrategy`),
   );
 }
@@ -22,14 +23,14 @@ export function parseNodeResourcesFit(args: unknown, path: string): Plugin {
 export function createNodeResourcesFit(
   isIgnored: (resource: string) => boolean = () => false,
   strategy = leastAllocated,
-): Plugin<DeviceView | undefined> {
+): Plugin<NodeSnapshot> {
   return {
     name: "NodeResourcesFit",
     weight: 1,
     isLocal: true,
     wakesOn: ["NodeAdd", "NodeAllocatable", "PodDelete", "PodUpdate", "ResourceClaim"],
-    preFilter: (_, { devices }) => devices,
-    filter: ({ requests }, node, devices) => {
+    preFilter: (_, snapshot) => snapshot,
+    filter: ({ requests }, node, { devices, emulation }) => {
       const wanted = requests.actual;
       // Most nodes have room, and each is asked for each pod.
       if (
@@ -46,7 +47,7 @@ export function createNodeResourcesFit(
         if (amount <= 0 || amount <= allocatable - requested) return;
         reasons.push(`Insufficient ${label}`);
         // More than the whole node: evicting everything would not help.
-        if (amount > allocatable) isResolvable = false;
+        if (amount > allocatable && hasChange("oversizedPodsSkipPreemption", emulation)) isResolvable = false;
       };
       if (node.pods.length + 1 > node.allocatablePods) reasons.push("Too many pods");
       check("cpu", wanted.milliCPU, node.allocatable.milliCPU, node.requested.milliCPU);
@@ -66,7 +67,7 @@ export function createNodeResourcesFit(
       const [wanted, offered] = [podRequests(pod).actual, parseResources(node.status?.allocatable)];
       return wanted.milliCPU <= offered.milliCPU && wanted.memoryBytes <= offered.memoryBytes;
     },
-    preScore: (_pod, _nodes, { devices }) => devices,
-    score: (pod, node, devices) => scoreResources(pod, node, strategy, devices),
+    preScore: (_pod, _nodes, snapshot) => snapshot,
+    score: (pod, node, { devices }) => scoreResources(pod, node, strategy, devices),
   };
 }

@@ -65,9 +65,11 @@ export function scoreResources({ requests }: PlacedPod, node: NodeInfo, strategy
 /** Throws an Error that names the field which is wrong. */
 export function parseStrategy(value: unknown, path: string): ScoringStrategy {
   const fields = fieldsOf(value, path, ["type", "resources", "requestedToCapacityRatio"]);
-  const resources = ((fields["resources"] ?? bothAlike) as readonly unknown[]).map((one, position): WeighedResource => {
+  const listed = (fields["resources"] ?? []) as readonly unknown[];
+  const resources = (listed.length === 0 ? bothAlike : listed).map((one, position): WeighedResource => {
     const at = `${path}.resources[${position}]`;
-    const { name, weight = 1 } = fieldsOf(one, at, ["name", "weight"]);
+    const { name, weight: given } = fieldsOf(one, at, ["name", "weight"]);
+    const weight = given || 1;
     if (typeof name !== "string" || name === "") throw new Error(`${at}.name: must be the name of a resource`);
     if (typeof weight !== "number" || weight < 1 || weight > 100) throw new Error(`${at}.weight: must be between 1 and 100`);
     return { name, weight };

@@ -1,27 +1,27 @@
 import { findUntolerated, tolerates } from "@lenj/api/node-selection";
-import type { corev1 } from "@lenj/proto/k8s";
+import { hasChange } from "@lenj/component-base/emulation";
+
 import { type Plugin, SameScore, scoreMax } from "../../core/framework.js";
-import { nodeStatsOf } from "../../core/node-snapshot.js";
+import { type NodeSnapshot, nodeStatsOf } from "../../core/node-snapshot.js";
 
 /** Keeps pods off tainted nodes, and prefers nodes with fewer soft taints that the pod does not tolerate. */
-export const taintToleration: Plugin<readonly corev1.Toleration[]> = {
+export const taintToleration: Plugin<Pick<NodeSnapshot, "emulation">> = {
   name: "TaintToleration",
   weight: 3,
   isLocal: true,
   wakesOn: ["NodeAdd", "NodeTaint", "PodUpdate"],
-  preFilter: ({ pod }, snapshot) => (nodeStatsOf(snapshot).hasTaint("NoSchedule", "NoExecute") ? (pod.spec?.tolerations ?? []) : "skip"),
-  filter: (_pod, node, tolerations) =>
-    findUntolerated(node.taints, tolerations, ["NoSchedule", "NoExecute"]) === undefined
-      ? undefined
-      : { isResolvable: false, reasons: ["node(s) had untolerated taint(s)"] },
+  preFilter: (_pod, snapshot) => (nodeStatsOf(snapshot).hasTaint("NoSchedule", "NoExecute") ? snapshot : "skip"),
+  filter: ({ pod }, node, { emulation }) => {
+    const taint = findUntolerated(node.taints, pod.spec?.tolerations ?? [], ["NoSchedule", "NoExecute"]);
+    if (taint === undefined) return undefined;
+    const which = hasChange("schedulerHidesTaints", emulation) ? "(s)" : ` {${taint.key}: ${taint.value ?? ""}}`;
+    return { isResolvable: false, reasons: [`node(s) had untolerated taint${which}`] };
+  },
   isHelpedBy: (pod, _event, { node }) =>
     node === undefined || findUntolerated(node.spec?.taints ?? [], pod.spec?.tolerations ?? [], ["NoSchedule", "NoExecute"]) === undefined,
-  preScore: ({ pod }, _nodes, snapshot) =>
-    nodeStatsOf(snapshot).hasTaint("PreferNoSchedule")
-      ? (pod.spec?.tolerations ?? []).filter((toleration) => !toleration.effect || toleration.effect === "PreferNoSchedule")
-      : new SameScore(scoreMax),
-  score: (_pod, node, tolerations) =>
-    node.taints.filter((taint) => taint.effect === "PreferNoSchedule" && !tolerations.some((toleration) => tolerates(toleration, taint)))
+  preScore: (_pod, _nodes, snapshot) => (nodeStatsOf(snapshot).hasTaint("PreferNoSchedule") ? snapshot : new SameScore(scoreMax)),
+  score: ({ pod }, node) =>
+    node.taints.filter((taint) => taint.effect === "PreferNoSchedule" && !pod.spec?.tolerations?.some((one) => tolerates(one, taint)))
       .length,
   normalize: "reversed",
 };

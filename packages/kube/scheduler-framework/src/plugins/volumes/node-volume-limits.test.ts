@@ -31,5 +31,6 @@ it.each([
 it("NodeVolumeLimits counts a volume that is attached although no pod uses it", () => {
   const attachmentsOn = (nodeName: string) => [{ spec: { attacher: driver, nodeName, source: { persistentVolumeName: "old" } } }];
   const snapshot = { ...snapshotOf([node("n", { pods: [using("a")] })]), volumes: { ...volumes, attachmentsOn } };
-  expect(reasonsOf(nodeVolumeLimits, using("b"), snapshot)).toEqual({ n: ["node(s) exceed max volume count"] });
+  for (const claim of ["b", "old"])
+    expect(reasonsOf(nodeVolumeLimits, using(claim), snapshot)).toEqual({ n: ["node(s) exceed max volume count"] });
 });

@@ -24,15 +24,16 @@ export const nodeVolumeLimits: Plugin<State> = {
     for (const { name, allocatable } of drivers) {
       if (allocatable?.count === undefined || ![...wanted.values()].includes(name)) continue;
       const there = new Map(node.pods.flatMap((placed) => [...driversOf(placed.pod, view)]));
-      if ([...wanted].every(([volume, driver]) => driver !== name || there.has(volume))) continue;
-      // Volumes that have yet to be detached take their place, too.
+      const added = [...wanted].filter(([volume, driver]) => driver === name && !there.has(volume)).length;
+      if (added === 0) continue;
+      // Volumes that have yet to be detached take their place, too. As upstream, that is so even for one that the pod wants.
       for (const { spec } of view.attachmentsOn?.(node.name) ?? []) {
         const source = view.volume(spec.source.persistentVolumeName ?? "")?.spec?.csi;
         if (source !== undefined) there.set(`${source.driver}/${source.volumeHandle}`, source.driver);
       }
-      for (const [volume, driver] of wanted) there.set(volume, driver);
+
       const count = [...there.values()].filter((driver) => driver === name).length;
-      if (count > allocatable.count) return { isResolvable: true, reasons: ["node(s) exceed max volume count"] };
+      if (count + added > allocatable.count) return { isResolvable: true, reasons: ["node(s) exceed max volume count"] };
     }
     return undefined;
   },

@@ -22,11 +22,10 @@ export const volumeBinding: Plugin<State> = {
     return claimed.problem === undefined ? { ...claimed, view } : new PodRefusal(claimed.problem);
   },
   filter: (_, node, state) => {
-    const hasCapacity = state.waiting.every((waiting) => hasStorageCapacity(waiting, node, state.view));
+    const chosen = chooseVolumes(node, state);
     const reasons = [
       ...(state.bound.every((volume) => isReachableFrom(volume, node)) ? [] : ["node(s) didn't match PersistentVolume's node affinity"]),
-      ...(chooseVolumes(node, state) === undefined ? ["node(s) didn't find available persistent volumes to bind"] : []),
-      ...(hasCapacity ? [] : ["node(s) did not have enough free storage"]),
+      ...(typeof chosen === "string" ? [chosen] : []),
     ];
     return reasons.length === 0 ? undefined : { isResolvable: false, reasons };
   },
@@ -37,17 +36,18 @@ export const volumeBinding: Plugin<State> = {
   },
 };
 
-/** For each waiting claim the volume that it gets on the node, or undefined where one is to be made; undefined: it cannot be had. */
-function chooseVolumes(node: NodeInfo, { waiting, view }: State): (corev1.PersistentVolume | undefined)[] | undefined {
-  const taken = new Set<string | undefined>();
+const noVolume = "node(s) didn't find available persistent volumes to bind";
+
+/** For each waiting claim the volume that it gets on the node, or undefined where one is to be made. Otherwise the first obstacle. */
+function chooseVolumes(node: NodeInfo, { waiting, view }: State): (corev1.PersistentVolume | undefined)[] | string {
+  const nodeOf = ({ claim }: WaitingClaim): string | undefined => claim.metadata?.annotations?.[selectedNode];
+  if (waiting.some((one) => (nodeOf(one) ?? node.name) !== node.name)) return noVolume;
   const chosen: (corev1.PersistentVolume | undefined)[] = [];
-  for (const { claim, storageClass } of waiting) {
-    const wanted = claim.metadata?.annotations?.[selectedNode];
-    if (wanted !== undefined && wanted !== node.name) return undefined;
-    const free = view.volumes().filter(({ metadata }) => !taken.has(metadata?.name));
-    const volume = wanted === undefined ? findVolumeOn(node, claim, free) : undefined;
-    if (volume === undefined && !canProvision(storageClass, node)) return undefined;
-    taken.add(volume?.metadata?.name);
+  for (const one of waiting) {
+    const free = view.volumes().filter((volume) => !chosen.some((taken) => taken?.metadata?.name === volume.metadata?.name));
+    const volume = nodeOf(one) === undefined ? findVolumeOn(node, one.claim, free) : undefined;
+    if (volume === undefined && !canProvision(one.storageClass, node)) return noVolume;
+    if (volume === undefined && !hasStorageCapacity(one, node, view)) return "node(s) did not have enough free storage";
     chosen.push(volume);
   }
   return chosen;
@@ -60,10 +60,10 @@ function canProvision({ provisioner, allowedTopologies = [] }: storagev1.Storage
   return allowedTopologies.length === 0 || allowedTopologies.some(matches);
 }
 
-/** Where the driver tells of its room. A claim that finds a volume which is there needs none. */
+/** Where the driver tells of its room. */
 function hasStorageCapacity({ claim, storageClass }: WaitingClaim, node: NodeInfo, view: VolumeView): boolean {
   if (view.csiDriver?.(storageClass.provisioner ?? "")?.spec?.storageCapacity !== true) return true;
-  if (findVolumeOn(node, claim, view.volumes()) !== undefined) return true;
+
   const size = requestOf(claim);
   return (view.capacities?.() ?? []).some(({ storageClassName, nodeTopology, maximumVolumeSize, capacity }) => {
     const room = maximumVolumeSize ?? capacity;
@@ -79,27 +79,41 @@ function hasStorageCapacity({ claim, storageClass }: WaitingClaim, node: NodeInf
 
 function preparationOf(node: NodeInfo, state: State): Preparation | undefined {
   const chosen = chooseVolumes(node, state);
-  if (chosen === undefined) return undefined;
+  if (typeof chosen === "string") return undefined;
+  const changes = state.waiting.map(({ claim }, position) => changeOf(claim, chosen[position], node));
   const checks = state.waiting.map(({ claim }, position) => bindingCheck(claim, chosen[position], node));
   return {
     plugin: "VolumeBinding",
     timeoutMessage: "binding volumes: context deadline exceeded",
-    volumes: chosen.flatMap((volume) => volume?.metadata?.name ?? []),
-    writes: state.waiting.map(({ claim }, position) => {
-      const { namespace = "", name = "", uid, resourceVersion } = claim.metadata ?? {};
-      const volume = chosen[position];
-      if (volume === undefined) {
-        const body = { metadata: { resourceVersion, annotations: { [selectedNode]: node.name } } };
-        return { resource: resources.persistentVolumeClaims, key: { namespace, name }, body };
-      }
-      const claimRef = { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name, uid, resourceVersion };
-      // A volume that its author reserved for the claim stays reserved after the claim.
-      const annotations = volume.spec?.claimRef === undefined ? { [boundByController]: "yes" } : {};
-      const body = { metadata: { resourceVersion: volume.metadata?.resourceVersion, annotations }, spec: { claimRef } };
-      return { resource: resources.persistentVolumes, key: { name: volume.metadata?.name ?? "" }, body };
-    }),
+    volumes: changes.map(({ assumed }) => assumed),
+    writes: changes,
     isReady: (view) => checks.map((check) => check(view)).every(Boolean),
   };
+}
+
+/** Reserves the volume for the claim, or asks for a new one on the node. */
+function changeOf(
+  claim: corev1.PersistentVolumeClaim,
+  volume: corev1.PersistentVolume | undefined,
+  node: NodeInfo,
+): Preparation["writes"][number] & { readonly assumed: Preparation["volumes"][number] } {
+  const { namespace = "", name = "", uid = "", resourceVersion = "" } = claim.metadata ?? {};
+  if (volume === undefined) {
+    const annotations = { ...claim.metadata?.annotations, [selectedNode]: node.name };
+    const assumed = { ...claim, metadata: { ...claim.metadata, annotations } };
+    return {
+      resource: resources.persistentVolumeClaims,
+      key: { namespace, name },
+      body: { metadata: { resourceVersion, annotations } },
+      assumed,
+    };
+  }
+  const claimRef = { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name, uid, resourceVersion };
+  // A volume that its author reserved for the claim stays reserved after the claim.
+  const annotations = { ...volume.metadata?.annotations, ...(volume.spec?.claimRef === undefined && { [boundByController]: "yes" }) };
+  const body = { metadata: { resourceVersion: volume.metadata?.resourceVersion, annotations }, spec: { claimRef } };
+  const assumed = { ...volume, metadata: { ...volume.metadata, annotations }, spec: { ...volume.spec, claimRef } };
+  return { resource: resources.persistentVolumes, key: { name: volume.metadata?.name ?? "" }, body, assumed };
 }
 
 /**

@@ -1,6 +1,8 @@
 // A ReadWriteOncePod claim has one pod, and a disk that pods name directly has one writer on a node.
 // Source: pkg/scheduler/framework/plugins/volumerestrictions.
+
 import { claimNamesOf } from "@lenj/api/volume-matching";
+import { hasChange } from "@lenj/component-base/emulation";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Plugin } from "../../core/framework.js";
 
@@ -9,31 +11,31 @@ interface State {
   readonly claims: ReadonlySet<string>;
   /** Pods anywhere that use one of them. */
   readonly users: number;
+  readonly reason: string;
 }
 
 export const volumeRestrictions: Plugin<State> = {
   name: "VolumeRestrictions",
   weight: 0,
-  wakesOn: ["PodDelete", "Volume"],
-  preFilter: ({ pod }, { volumes, nodes }) => {
+  wakesOn: ["NodeAdd", "PodDelete", "Volume"],
+  preFilter: ({ pod }, { volumes, nodes, emulation }) => {
     const { namespace = "" } = pod.metadata ?? {};
     const isExclusive = (name: string): boolean =>
       volumes?.claim(namespace, name)?.spec?.accessModes?.includes("ReadWriteOncePod") === true;
     const claims = new Set(claimNamesOf(pod).flatMap(({ claim }) => (isExclusive(claim) ? [claim] : [])));
     if (claims.size === 0 && disksOf(pod).length === 0) return "skip";
     const users = nodes.reduce((sum, node) => sum + node.pods.filter((other) => uses(other.pod, { namespace, claims })).length, 0);
-    return { namespace, claims, users };
+    const reason = hasChange("schedulerRewordsExclusiveClaims", emulation)
+      ? "node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode already in-use by another pod"
+      : "node has pod using PersistentVolumeClaim with the same name and ReadWriteOncePod access mode";
+    return { namespace, claims, users, reason };
   },
   suppose: (state, _pod, other, _node, sign) => (uses(other.pod, state) ? { ...state, users: state.users + sign } : state),
-  filter: ({ pod }, node, { users }) => {
+  filter: ({ pod }, node, { users, reason }) => {
     const isTaken = ([id, isReadOnly]: Disk): boolean =>
       node.pods.some((other) => disksOf(other.pod).some(([same, isShared]) => same === id && !(isReadOnly && isShared)));
     if (disksOf(pod).some(isTaken)) return { isResolvable: true, reasons: ["node(s) had no available disk"] };
-    if (users === 0) return undefined;
-    return {
-      isResolvable: true,
-      reasons: ["node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode already in-use by another pod"],
-    };
+    return users === 0 ? undefined : { isResolvable: true, reasons: [reason] };
   },
 };
 
