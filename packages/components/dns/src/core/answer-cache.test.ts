@@ -1,5 +1,6 @@
 import packet, { type Packet } from "dns-packet";
 import { AnswerCache } from "./answer-cache.js";
+import { rotateInMessage } from "./raw-message.js";
 
 const question = { name: "far.test", type: "A" } as const;
 const soa = { mname: "a", rname: "b", serial: 1, refresh: 1, retry: 1, expire: 1, minimum: 7 };
@@ -23,19 +24,21 @@ describe("AnswerCache", () => {
 
   it("keeps an answer until its first record ends, and says what is left", () => {
     const cache = keep(reply({ answers: [address(20), address(12, "192.0.2.2")], additionals: [{ type: "OPT", name: "." } as never] }));
-    expect(leftAfter(cache, 0)).toEqual([20, 12]);
-    expect(leftAfter(cache, 11.5)).toEqual([9, 1]);
+    expect(leftAfter(cache, 0)).toEqual([12, 12]);
+    expect(leftAfter(cache, 11.5)).toEqual([1, 1]);
     expect(leftAfter(cache, 12)).toBeUndefined();
   });
 
+  it("keeps nothing for less than five seconds", () => expect(leftAfter(keep(reply({ answers: [address(0)] })), 0)).toEqual([5]));
+
   it("keeps nothing for longer than half a minute", () => {
     const cache = keep(reply({ answers: [address(3_600)] }));
-    expect(leftAfter(cache, 29)).toEqual([3_571]);
+    expect(leftAfter(cache, 29)).toEqual([1]);
     expect(leftAfter(cache, 30)).toBeUndefined();
   });
 
   it("keeps that there is no such name for as long as the zone says", () => {
-    const denied = reply({ authorities: [{ type: "SOA", name: "test", ttl: 60, data: soa }] }, 3);
+    const denied = reply({ authorities: [{ type: "SOA", name: "test", ttl: 7, data: soa }] }, 3);
     expect([leftAfter(keep(denied), 6), leftAfter(keep(denied), 7)]).toEqual([[], undefined]);
   });
 
@@ -46,4 +49,11 @@ describe("AnswerCache", () => {
     ["an answer that breaks off", reply({ answers: [address(20)] }).slice(0, -3)],
     ["what is no answer", new Uint8Array(3)],
   ])("keeps no %s", (_what, message) => expect(leftAfter(keep(message), 0)).toBeUndefined());
+});
+
+it("changes the order of the addresses in a response that is passed on", () => {
+  const alias = { ...question, type: "CNAME", data: "other.test" } as const;
+  const message = reply({ answers: [alias, ...[1, 2, 3].map((n) => address(9, `192.0.2.${n}`))] });
+  const data = ["other.test", "192.0.2.2", "192.0.2.3", "192.0.2.1"];
+  expect(packet.decode(Buffer.from(rotateInMessage(message, 1))).answers).toMatchObject(data.map((one) => ({ data: one })));
 });

@@ -215,3 +215,17 @@ describe("rotateAddresses()", () => {
     ]);
   });
 });
+
+it.each([
+  ["nothing.default.svc", "SOA", "NOERROR", 0],
+  ["default.svc", "TXT", "NXDOMAIN", 0],
+  ["web.default.svc", "TXT", "NOERROR", 0],
+  ["dns-version", "A", "NXDOMAIN", 0],
+  ["svc", "AXFR", "REFUSED", 0],
+  ["x.10-244-1-2.default.pod", "A", "NOERROR", 1],
+  ["10-244-1-02.default.pod", "A", "NXDOMAIN", 0],
+  ["_._tcp.web.default.svc", "SRV", "NOERROR", 1],
+])("responds to %s %s as CoreDNS does", (name, type, rcode, count) => {
+  const answer = ask(`${name}.cluster.local`, type);
+  expect([answer.rcode, answer.answers.length]).toEqual([rcode, count]);
+});

@@ -36,8 +36,12 @@ export function answerQuestion(
   for (;;) {
     const name = asked.toLowerCase().replace(/\.$/, "");
     const isInZone = name === domain || name.endsWith(`.${domain}`);
+    if (isInZone && /^[AI]XFR$/.test(question.type)) return { ...noRecords, rcode: "REFUSED", authorities: [] };
+    // CoreDNS does not check whether such a name exists.
+    if (isInZone && question.type === "SOA" && name !== domain) return noRecords;
     const fixed = hosts && findFixed(name, hosts);
-    const found: Found = fixed === undefined ? lookUp(name, isInZone, view, domain) : { records: [{ type: "A", data: fixed }] };
+    const found: Found =
+      fixed === undefined ? lookUp(name, question.type, isInZone, view, domain) : { records: [{ type: "A", data: fixed }] };
     if (found === undefined && !isInZone)
       return { rcode: "NXDOMAIN", answers: aliases, authorities: [], additionals: [], outside: asked.replace(/\.$/, "") };
     if (found === undefined) return aliases.length > 0 ? noRecords : { ...noRecords, rcode: "NXDOMAIN" };
@@ -71,9 +75,12 @@ function findFixed(name: string, hosts: ReadonlyMap<string, string>): string | u
   return [...hosts].find(([key]) => key.startsWith("*") && name.endsWith(key.slice(1)))?.[1];
 }
 
-function lookUp(name: string, isInZone: boolean, view: ClusterView, domain: string): Found {
-  if (isInZone) return findInZone(name === domain ? [] : name.slice(0, -domain.length - 1).split("."), view, domain);
-  return /\.(in-addr|ip6)\.arpa$/.test(name) ? findReverse(name, view, domain) : undefined;
+function lookUp(name: string, type: string, isInZone: boolean, view: ClusterView, domain: string): Found {
+  if (!isInZone) return type === "PTR" && /\.(in-addr|ip6)\.arpa$/.test(name) ? findReverse(name, view, domain) : undefined;
+  if (type === "TXT" && name === `dns-version.${domain}`) return { records: [{ type: "TXT", data: "1.1.0" }] };
+  const found = findInZone(name === domain ? [] : name.slice(0, -domain.length - 1).split("."), view, domain);
+  // For TXT, a name exists only if it leads to an address.
+  return type === "TXT" && !found?.records.some((record) => record.type !== "NS") ? undefined : found;
 }
 
 function soaOf(domain: string, serial: number): SOA {

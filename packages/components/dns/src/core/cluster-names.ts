@@ -34,7 +34,7 @@ export function findInZone(labels: readonly string[], view: ClusterView, domain:
     if (kind !== undefined) return { records: records.filter(({ type }) => type !== "SRV") };
     return { records: unique(additionals.map(({ name }) => ({ type: "NS", data: name }))), additionals };
   }
-  if (kind === "dns-version" && labels.length === 1) return { records: [{ type: "TXT", data: "1.1.0" }] };
+
   if (kind !== "svc" && kind !== "pod") return undefined;
   const namespace = labels.at(-2);
   if (namespace === undefined) return exists;
@@ -44,15 +44,15 @@ export function findInZone(labels: readonly string[], view: ClusterView, domain:
   return kind === "pod" ? findPod(rest) : findService(rest, namespace, view, domain);
 }
 
-/** "10-244-1-2" under <namespace>.pod: the address that is its name. */
+/** "10-244-1-2" under <namespace>.pod: the address that is its name. CoreDNS ignores up to two labels before it. */
 function findPod(labels: readonly string[]): Found {
-  const ip = labels.length === 1 ? parseDashedAddress(labels[0] ?? "") : undefined;
+  const ip = labels.length <= 3 ? parseDashedAddress(labels.at(-1) ?? "") : undefined;
   return ip === undefined ? undefined : { records: [addressRecord(ip)] };
 }
 
 function parseDashedAddress(label: string): string | undefined {
   const parts = label.split("-");
-  if (parts.length === 4 && parts.every((part) => /^\d{1,3}$/.test(part) && Number(part) <= 255)) return parts.map(Number).join(".");
+  if (parts.length === 4 && parts.every((part) => /^(0|[1-9]\d*)$/.test(part) && Number(part) <= 255)) return parts.join(".");
   const isIPv6 = /^[0-9a-f-]+$/.test(label) && URL.canParse(`http://[${label.replaceAll("-", ":")}]/`);
   return isIPv6 ? label.replaceAll("-", ":") : undefined;
 }
@@ -72,7 +72,7 @@ function findService(labels: readonly string[], namespace: string, view: Cluster
   return recordsOf(
     targets.filter(({ name, port }) => {
       if (before.length < 2) return before.length === 0 || name === `${before[0]}.${suffix}`;
-      return portName === (port.name ?? "") && protocol === (port.protocol ?? "TCP").toLowerCase();
+      return (!portName || portName === port.name) && (!protocol || protocol === (port.protocol ?? "TCP").toLowerCase());
     }),
   );
 }
@@ -97,6 +97,7 @@ function recordsOf(targets: readonly Target[]): Found {
 
 /** Only ready endpoints have names. For `publishNotReadyAddresses`, the EndpointSlice controller marks all as ready. */
 function endpointTargets(slice: discoveryv1.EndpointSlice, suffix: string): Target[] {
+  if (slice.addressType === "FQDN") return [];
   // The API shows both lists as null when they are empty.
   const ports = slice.ports ?? [];
   return (slice.endpoints ?? [])

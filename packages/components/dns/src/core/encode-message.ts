@@ -1,8 +1,7 @@
 // DNS messages as bytes, with names compressed and as many records as fit. Pure.
 //
 // The codec library writes every name in full, which fills a plain UDP answer with a handful of records.
-// E1. The first record of the answer or authority section that does not fit ends the message and marks it as cut; an additional
-//     record that does not fit is left out without a word. Source: RFC 2181 §9.
+// E1. The first record that does not fit ends the message and marks it as cut. As in CoreDNS, that holds for an additional one too.
 // E2. Names are compressed where every resolver expects it: owners, and targets of CNAME, NS and PTR. Source: RFC 3597 §4.
 import packet from "dns-packet";
 
@@ -43,11 +42,11 @@ export function encodeMessage(parts: MessageParts, bytesMax: number): Buffer {
   const writer = new Writer(bytesMax - (parts.edns === undefined ? 0 : ednsRecordBytes));
   for (const question of parts.questions) writer.question(question);
   const counts = [0, 0, 0];
-  const isCut = [parts.answers, parts.authorities].some((records, section) => {
+  const isCut = [parts.answers, parts.authorities, parts.additionals].some((records, section) => {
     counts[section] = writer.records(records);
     return counts[section] < records.length;
   });
-  if (!isCut) counts[2] = writer.records(parts.additionals);
+
   const header = Buffer.alloc(headerBytes);
   header.writeUInt16BE(parts.id, 0);
   header.writeUInt16BE(responseFlag | parts.flags | (isCut ? packet.TRUNCATED_RESPONSE : 0), 2);

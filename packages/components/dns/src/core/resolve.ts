@@ -1,4 +1,5 @@
 // Takes a query through the plugins of its server block, in CoreDNS' order: rewrite, hosts, kubernetes, forward.
+import { cachedSeconds } from "./answer-cache.js";
 import type { Answer } from "./answers.js";
 import type { ServerBlock } from "./corefile/corefile.js";
 import type { Forward } from "./corefile/forward.js";
@@ -25,6 +26,7 @@ export type Resolution =
   | { readonly reply: Reply }
   | {
       readonly forward: Forward;
+      readonly cacheSeconds: number | undefined;
       readonly question: Question;
       /** Makes the reply from theirs. Absent if the query and its response pass unchanged. */
       readonly finish?: (reply: Reply) => Reply;
@@ -56,16 +58,28 @@ export function resolve(question: Question, sources: Sources, depth = 0): Resolu
 function lookUp(question: Question, block: ServerBlock, sources: Sources, depth: number): Resolution {
   const name = normalizeName(question.name);
   const fixed = block.hosts && answerFromHosts(block.hosts, name, question.type);
-  if (fixed !== undefined) return { reply: fixed };
+  if (fixed !== undefined) return { reply: throughCache(fixed, block) };
   const found = block.kubernetes && askCluster(question, block.kubernetes, sources);
-  if (found !== undefined && found.outside === undefined) return { reply: found };
+  if (found !== undefined && found.outside === undefined) return { reply: throughCache(found, block) };
   if (found?.outside !== undefined && found.answers.length > 0)
     // Whatever keeps CoreDNS from resolving the target, it responds with the alias.
     return then(resolve({ name: found.outside, type: question.type }, sources, depth + 1), (reply) =>
-      reply.isLoop === true ? reply : { rcode: "NOERROR", answers: [...found.answers, ...(reply.answers ?? [])] },
+      reply.isLoop === true ? reply : throughCache({ rcode: "NOERROR", answers: [...found.answers, ...(reply.answers ?? [])] }, block),
     );
   const forward = block.forwards.find(({ zone, except }) => isInZone(name, zone) && !except.some((one) => isInZone(name, one)));
-  return forward === undefined ? { reply: { rcode: "SERVFAIL" } } : { forward, question };
+  return forward === undefined ? { reply: { rcode: "SERVFAIL" } } : { forward, question, cacheSeconds: block.cacheSeconds };
+}
+
+/** The cache plugin gives all records one time to live, also where it does not keep them. */
+function throughCache(reply: Reply, { cacheSeconds }: ServerBlock): Reply {
+  if (cacheSeconds === undefined) return reply;
+  const { answers = [], authorities = [], additionals = [] } = reply;
+  const ttl = cachedSeconds(
+    [...answers, ...authorities].map((record) => record.ttl),
+    cacheSeconds,
+  );
+  const timed = (records: readonly WireRecord[]): WireRecord[] => records.map((record) => ({ ...record, ttl }));
+  return { ...reply, answers: timed(answers), authorities: timed(authorities), additionals: timed(additionals) };
 }
 
 /** Undefined: the next plugin gets the query. */

@@ -36,17 +36,22 @@ describe("encodeReply()", () => {
     const reply = { rcode: "NOERROR", answers: addresses(200) } as const;
     const [plain, edns, tcp] = [
       encodeReply(query(), reply, "udp"),
-      encodeReply(query({}, 4_096), reply, "udp"),
+      encodeReply(query({}, 2_048), reply, "udp"),
       encodeReply(query(), reply, "tcp"),
     ].map((bytes) => packet.decode(bytes));
     expect([plain?.flag_tc, edns?.flag_tc, tcp?.flag_tc]).toEqual([true, true, false]);
-    expect([plain?.answers?.length, edns?.answers?.length, tcp?.answers?.length]).toEqual([29, 73, 200]);
+    expect([plain?.answers?.length, edns?.answers?.length, tcp?.answers?.length]).toEqual([29, 124, 200]);
   });
 
-  it("leaves out additional records that do not fit without a word", () => {
+  it("says so, too, if only additional records are left out", () => {
     const decoded = packet.decode(encodeReply(query(), { rcode: "NOERROR", answers: addresses(1), additionals: addresses(200) }, "udp"));
-    expect(decoded.flag_tc).toBe(false);
+    expect(decoded.flag_tc).toBe(true);
     expect(decoded.additionals?.length).toBeGreaterThan(10);
+  });
+
+  it("offers recursion only in responses from other servers", () => {
+    const replies = [{ rcode: "NOERROR" }, { rcode: "NOERROR", isAuthoritative: false }] as const;
+    expect(replies.map((reply) => packet.decode(encodeReply(query(), reply, "udp")).flag_ra)).toEqual([false, true]);
   });
 
   it("writes every kind of record so that it reads back the same", () => {

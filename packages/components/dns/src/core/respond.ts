@@ -10,7 +10,7 @@ export type ResponseCode = "NOERROR" | "NXDOMAIN" | "REFUSED" | "SERVFAIL" | "NO
 
 export interface Reply {
   readonly rcode: ResponseCode;
-  /** Whether this server itself is the source; by default it is for all but refusals. */
+  /** Whether this server itself is the source; by default it is for all but refusals. Only the others say that recursion is available. */
   readonly isAuthoritative?: boolean;
   /** Rewrites and aliases led in a circle. */
   readonly isLoop?: boolean;
@@ -31,8 +31,8 @@ const rcodes: Readonly<Record<ResponseCode, number>> = {
 const sourceless: ReadonlySet<ResponseCode> = new Set(["REFUSED", "SERVFAIL", "NOTIMP", "FORMERR", "BADVERS"]);
 /** RFC 1035 §2.3.4: what a client takes that says nothing else. */
 const plainUDPBytes = 512;
-/** What we offer and at most send over UDP (fits one Ethernet frame). */
-const udpBytesMax = 1_232;
+/** The most that a UDP datagram holds. */
+const udpBytesMax = 65_507;
 const tcpBytesMax = 65_535;
 
 /** What a query has that needs no looking up: undefined when it is to be answered. */
@@ -45,7 +45,7 @@ export function refuseQuery(query: DecodedPacket): Reply | undefined {
   return question.class === undefined || question.class === "IN" || question.class === "ANY" ? undefined : { rcode: "REFUSED" };
 }
 
-export function encodeReply(query: DecodedPacket, reply: Reply, transport: Transport, isRecursionAvailable = false): Buffer {
+export function encodeReply(query: DecodedPacket, reply: Reply, transport: Transport): Buffer {
   const edns = ednsOf(query);
   const rcode = rcodes[reply.rcode];
   const limit = Math.min(Math.max(edns?.udpPayloadSize ?? plainUDPBytes, plainUDPBytes), udpBytesMax);
@@ -55,13 +55,13 @@ export function encodeReply(query: DecodedPacket, reply: Reply, transport: Trans
       flags:
         ((reply.isAuthoritative ?? !sourceless.has(reply.rcode)) ? packet.AUTHORITATIVE_ANSWER : 0) |
         ((query.flags ?? 0) & packet.RECURSION_DESIRED) |
-        (isRecursionAvailable ? packet.RECURSION_AVAILABLE : 0) |
+        (reply.isAuthoritative === false ? packet.RECURSION_AVAILABLE : 0) |
         (rcode & 0xf),
       questions: query.questions ?? [],
       answers: reply.answers ?? [],
       authorities: reply.authorities ?? [],
       additionals: reply.additionals ?? [],
-      edns: edns === undefined ? undefined : { udpPayloadSize: udpBytesMax, extendedRcode: rcode >> 4, dnssecOK: edns.flag_do },
+      edns: edns === undefined ? undefined : { udpPayloadSize: edns.udpPayloadSize, extendedRcode: rcode >> 4, dnssecOK: edns.flag_do },
     },
     transport === "udp" ? limit : tcpBytesMax,
   );

@@ -1,4 +1,5 @@
 // The DNS server on a machine: from its flags to its parts at work.
+
 import { readFile } from "node:fs/promises";
 import { componentAgent } from "@lenj/base";
 import { createApiClient, EventSink, InformerFactory, loadKubeconfig } from "@lenj/client";
@@ -13,6 +14,7 @@ import { Counter } from "prom-client";
 import { type Answer, answerQuestion, rotateAddresses } from "../core/answers.js";
 import { defaultBlocks } from "../core/corefile/corefile.js";
 import type { Upstream } from "../core/corefile/forward.js";
+import { rotateInMessage } from "../core/raw-message.js";
 import { type Question, resolve } from "../core/resolve.js";
 import type { Reply } from "../core/respond.js";
 import { type DNSOptions, describeLoops, dnsFlags, parseResolvConf, parseUpstreams, validateDNSOptions } from "../options.js";
@@ -59,17 +61,19 @@ async function start(options: DNSOptions, context: ComponentContext): Promise<Ru
       sources.blocks = blocks;
       onChange();
     });
-  let turn = 0;
+
   const answer = async (query: Query): Promise<Reply | Buffer> => {
     // Before the first complete state a missing name would be a lie.
     if (!informers.hasSynced) return { rcode: "SERVFAIL" };
     const found = resolve({ name: query.name, type: query.type }, sources);
-    if (!("reply" in found)) return outside.answer(query, found);
-    return { ...found.reply, answers: rotateAddresses(found.reply.answers ?? [], turn++) };
+    const reply = "reply" in found ? found.reply : await outside.answer(query, found);
+    // By chance: taking turns would give the same order to a client that always sends as many queries as there are addresses.
+    const turn = random.below(2 ** 16);
+    return Buffer.isBuffer(reply) ? rotateInMessage(reply, turn) : { ...reply, answers: rotateAddresses(reply.answers ?? [], turn) };
   };
   const server = await DNSServer.start({
     ...listen,
-    isRecursionAvailable: upstreams.length > 0 || events !== undefined,
+
     answer: async (query) => {
       requests.inc({ type: query.type });
       const reply = await answer(query);

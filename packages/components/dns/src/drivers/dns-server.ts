@@ -24,8 +24,6 @@ export interface DNSServerOptions {
   readonly address: string;
   readonly port: number;
   readonly answer: Answerer;
-  /** Whether names outside of the own zone are looked up, too. */
-  readonly isRecursionAvailable?: boolean;
 }
 
 const tcpIdleMs = 10_000;
@@ -109,16 +107,16 @@ export class DNSServer {
       return undefined;
     }
     if (query.type !== "query" || this.#pending >= pendingMax) return undefined;
-    const { answer, isRecursionAvailable = false } = this.options;
+    const { answer } = this.options;
     this.#pending++;
     try {
       const { name = "", type = "A" } = query.questions?.[0] ?? {};
       const refusal = refuseQuery(query);
-      if (refusal !== undefined) return encodeReply(query, refusal, transport, isRecursionAvailable);
+      if (refusal !== undefined) return encodeReply(query, refusal, transport);
       const reply = await answer({ name, type, message, transport });
-      return Buffer.isBuffer(reply) ? reply : encodeReply(query, reply, transport, isRecursionAvailable);
+      return Buffer.isBuffer(reply) ? reply : encodeReply(query, reply, transport);
     } catch {
-      return encodeReply(query, { rcode: "SERVFAIL" }, transport, isRecursionAvailable);
+      return encodeReply(query, { rcode: "SERVFAIL" }, transport);
     } finally {
       this.#pending--;
     }

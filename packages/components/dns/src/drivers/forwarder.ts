@@ -47,11 +47,12 @@ export class Forwarder {
     if (exchange === undefined) {
       if (this.#inFlight.size >= inFlightMax)
         throw new ForwardError("OVERLOADED", `Cannot forward more than ${inFlightMax} queries at once`);
-      exchange = this.#ask(query, transport).finally(() => this.#inFlight.delete(key));
-      exchange.then(
-        (reply) => this.cache?.put(key, reply),
-        () => undefined, // Whoever asked hears of it.
-      );
+      exchange = this.#ask(query, transport)
+        .then((reply) => {
+          this.cache?.put(key, reply);
+          return Buffer.from(this.cache?.get(key) ?? reply);
+        })
+        .finally(() => this.#inFlight.delete(key));
       this.#inFlight.set(key, exchange);
     }
     const reply = Buffer.from(await exchange);

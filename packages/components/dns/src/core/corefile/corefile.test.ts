@@ -30,6 +30,7 @@ const summary = (found: Resolution) => ("reply" in found ? show(found.reply) : `
 
 it.each([
   [hosts(), "A.test", "A", "NOERROR, a.test 3600 192.0.2.1"],
+  [`${hosts()}\ncache 30`, "a.test", "A", "NOERROR, a.test 30 192.0.2.1"],
   [hosts("ttl 60"), "six.test", "AAAA", "NOERROR, six.test 60 2001:db8::1"],
   [hosts(), "a.test", "AAAA", "NOERROR"],
   [hosts(), "other.test", "A", "forward other.test"],
@@ -138,3 +139,13 @@ it.each([
 ])("rejects %j", (text, line, message) =>
   expect(() => parseCorefile(text, "cluster.local")).toThrow(expect.objectContaining({ line, message: expect.stringContaining(message) })),
 );
+
+it("caches forwarded responses only in a block with the cache plugin", () => {
+  const found = ["", "cache", "cache 10"].map((line) => ask(corefileOf(line), "far.test"));
+  expect(found).toMatchObject([undefined, 3_600, 10].map((cacheSeconds) => ({ cacheSeconds })));
+});
+
+it.each([
+  ["rewrite name regex a.test {1}.b.test", "uses more groups"],
+  ["rewrite name suffix .a .b answer auto answer name b a", "excludes answer name"],
+])("rejects %j, as CoreDNS does", (line, text) => expect(() => ask(corefileOf(line), "a.test")).toThrow(text));

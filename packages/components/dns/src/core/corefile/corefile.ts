@@ -14,6 +14,8 @@ export interface ServerBlock {
   readonly hosts?: Hosts;
   readonly kubernetes?: Kubernetes;
   readonly forwards: readonly Forward[];
+  /** The longest time to live that its cache plugin allows. Undefined: it has none. */
+  readonly cacheSeconds?: number | undefined;
   /** B1: its queries fail. */
   readonly isClosed?: boolean;
 }
@@ -28,6 +30,7 @@ export interface Corefile {
 const defaultBlock: ServerBlock = {
   zone: ".",
   rewrites: [],
+  cacheSeconds: ttlSeconds,
   kubernetes: { zones: [], fallthrough: [], ttl: ttlSeconds },
   forwards: [{ zone: ".", except: [], servers: [resolvConf], isTCPOnly: false }],
 };
@@ -82,6 +85,7 @@ function parsePlugins(
 ): Omit<ServerBlock, "zone"> {
   const [rewrites, forwards]: [(RewriteRule | undefined)[], (Forward | undefined)[]] = [[], []];
   let hosts: Hosts | undefined;
+  let cacheSeconds: number | undefined;
   let kubernetes: Kubernetes | undefined;
   for (const directive of directives) {
     const [name] = directive.words;
@@ -92,12 +96,14 @@ function parsePlugins(
     else if (name === "hosts") hosts = parseHosts(directive, refuse);
     else if (name === "kubernetes") kubernetes = parseKubernetes(directive, domain, zones, refuse);
     else if (name === "cache") {
+      cacheSeconds = Number(directive.words[1]) || 3_600;
       for (const option of directive.block ?? []) if (!harmlessCacheOptions.includes(option.words[0] ?? "")) refuse(option);
     } else if (!harmlessPlugins.test(directive.words.join(" "))) refuse(directive);
   }
   return {
     rewrites: rewrites.filter((rule) => rule !== undefined),
     forwards: forwards.filter((forward) => forward !== undefined),
+    cacheSeconds,
     ...(kubernetes && { kubernetes }),
     ...(hosts && { hosts }),
   };

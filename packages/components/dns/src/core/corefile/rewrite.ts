@@ -33,6 +33,8 @@ const matchers: Readonly<Record<string, (from: string, to: string) => Replace>> 
 
 function replaceMatch(line: number, pattern: string, template: string): Replace {
   if (patternError(pattern) !== undefined) throw new CorefileError(line, `invalid regular expression ${pattern}`);
+  if (new Set(template.match(/\{\d+\}/g)).size > compilePattern(pattern).matcher("").groupCount())
+    throw new CorefileError(line, `${template} uses more groups than ${pattern} has`);
   return (name) => {
     const matcher = compilePattern(pattern).matcher(name);
     const group = (_: string, n: string): string => (Number(n) <= matcher.groupCount() ? (matcher.group(Number(n)) ?? "") : "");
@@ -77,6 +79,7 @@ function parseAnswerRules(line: number, words: string[]): { isAuto: boolean; rul
     else if ((part !== "name" && part !== "value") || from === undefined || to === undefined) throw invalid;
     else parsed.rules.push({ part, replace: replaceMatch(line, from, to) });
   }
+  if (parsed.isAuto && parsed.rules.some(({ part }) => part === "name")) throw new CorefileError(line, "answer auto excludes answer name");
   return parsed;
 }
 
