@@ -1,9 +1,11 @@
 // Which endpoints take a client's traffic, and what is said of them.
+
 import { isInRange } from "@lenj/base";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
 import type { Flow } from "@lenj/syscalls";
 import { answerServiceHealth, observeServiceHealth } from "./health-checks.js";
 import { parseRanges } from "./ip-ranges.js";
+import { planPart } from "./rule-plan.js";
 import { observeServicePorts } from "./service-map.js";
 import { hasLostEndpoint, hasNewUDPTarget, planStaleFlows } from "./stale-flows.js";
 
@@ -167,4 +169,26 @@ it.each([
 ])("falls back to an endpoint only if it is terminating: %j", (conditions, count) => {
   const only = { ...slice([]), endpoints: [{ addresses: ["10.244.0.1"], conditions }] };
   expect(observeServicePorts([service], [only], "n1")[0]?.clusterEndpoints).toHaveLength(count);
+});
+
+it("lets a pod reach itself through an endpoint that names no node", () => {
+  const slices = [{ ...slice([]), endpoints: [{ addresses: ["10.244.0.1"] }, { addresses: ["10.244.0.2"], nodeName: "n2" }] }];
+  const elements = observeServicePorts([service], slices, "n1").flatMap(
+    (port) => planPart(port, { clusterCIDR: "", nodeIPs: [] }).elements,
+  );
+  expect(elements.filter(([map]) => map === "hairpin")).toEqual([["hairpin", "10.244.0.1 . 10.244.0.1"]]);
+});
+
+it("stops draining to an address that a new pod has taken", () => {
+  const endpointIn = (terminating: boolean): discoveryv1.EndpointSlice => ({
+    ...slice([]),
+    endpoints: [{ addresses: ["10.244.0.1"], conditions: { ready: false, serving: terminating, terminating } }],
+  });
+  expect(observeServicePorts([service], [endpointIn(true), endpointIn(false)], "n1")[0]?.clusterEndpoints).toEqual([]);
+});
+
+it("counts a dual-stack pod once for the health check, and has none for another proxy's Service", () => {
+  const six: discoveryv1.EndpointSlice = { ...slice([]), addressType: "IPv6", endpoints: [{ addresses: ["fd00::1"], nodeName: "n1" }] };
+  const other = { ...service, metadata: { ...service.metadata, labels: { "service.kubernetes.io/service-proxy-name": "other" } } };
+  expect(observeServiceHealth([service, other], [slice([{ node: "n1" }]), six], "n1")).toMatchObject([{ localEndpoints: 1 }]);
 });

@@ -18,8 +18,11 @@ export function observeServiceHealth(
   return services.flatMap(({ metadata, spec }) => {
     const port = spec?.healthCheckNodePort ?? 0;
     if (port === 0 || spec?.type !== "LoadBalancer" || spec.externalTrafficPolicy !== "Local") return [];
-    const { namespace = "", name = "" } = metadata ?? {};
+    const { namespace = "", name = "", labels } = metadata ?? {};
+    if (labels?.["service.kubernetes.io/service-proxy-name"] !== undefined) return [];
+    // A pod counts once, although it is in a slice of each family.
     const local = slices
+      .filter(({ addressType }) => addressType === (spec.ipFamilies?.[0] ?? "IPv4"))
       .filter((slice) => slice.metadata?.namespace === namespace && slice.metadata.labels?.["kubernetes.io/service-name"] === name)
       .flatMap((slice) => slice.endpoints ?? [])
       .filter((endpoint) => endpoint.nodeName === nodeName && endpoint.conditions?.ready !== false);

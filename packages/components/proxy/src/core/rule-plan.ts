@@ -47,7 +47,7 @@ class Planner {
     if (port.externalIPs.length > 0 || port.nodePort !== undefined) this.#addExternal(port);
     this.#addFirewall(port);
     for (const endpoint of [...port.clusterEndpoints, ...port.localEndpoints])
-      if (endpoint.isLocal) this.#element("hairpin", `${endpoint.ip} . ${endpoint.ip}`);
+      if (endpoint.isLocal || port.unplacedIPs?.includes(endpoint.ip)) this.#element("hairpin", `${endpoint.ip} . ${endpoint.ip}`);
     return { chains: [...this.chains], affinitySets: [...this.affinitySets], elements: this.elements };
   }
 

@@ -41,6 +41,8 @@ export interface ServicePort {
   readonly sourceRanges?: readonly string[];
   /** Every endpoint that still takes traffic, whatever policies say of new connections. */
   readonly servingEndpoints?: readonly Endpoint[];
+  /** Addresses of endpoints that name no node, and so may be on this one. */
+  readonly unplacedIPs?: readonly string[];
 }
 
 /** The node that rules are made for. */
@@ -52,8 +54,8 @@ export interface ProxiedNode {
 
 interface Candidate extends Endpoint, Hinted {
   readonly serving: boolean;
-  /** Serving and terminating. */
-  readonly isDraining: boolean;
+  readonly isUnplaced: boolean;
+  readonly isTerminating: boolean;
 }
 
 const serviceNameLabel = "kubernetes.io/service-name";
@@ -133,6 +135,7 @@ function observeServicePort(
     localEndpoints: chooseEndpoints(candidates.filter((candidate) => candidate.isLocal)),
     loadBalancerIPs: ingressIPs,
     sourceRanges: parseRanges(spec.loadBalancerSourceRanges ?? [], family),
+    unplacedIPs: candidates.filter(({ isUnplaced }) => isUnplaced).map(({ ip }) => ip),
     servingEndpoints: candidates.filter(({ ready, serving }) => ready || serving).map(plainEndpoint),
   };
 }
@@ -161,14 +164,16 @@ function collectCandidates(
         port,
         isLocal: endpoint.nodeName === nodeName,
         ready,
-        serving: endpoint.conditions?.serving ?? ready,
-        isDraining: endpoint.conditions?.terminating === true && endpoint.conditions.serving !== false,
+        serving: endpoint.conditions?.serving ?? true,
+        isTerminating: endpoint.conditions?.terminating === true,
+        isUnplaced: !endpoint.nodeName,
         zones: (endpoint.hints?.forZones ?? []).map((zone) => zone.name ?? ""),
         nodes: (endpoint.hints?.forNodes ?? []).map((node) => node.name ?? ""),
       };
       // An endpoint that moves between slices is in two of them for a moment; the usable one counts.
       const known = byAddress.get(`${ip}:${port}`);
-      if (known === undefined || (candidate.ready && !known.ready)) byAddress.set(`${ip}:${port}`, candidate);
+      if (known === undefined || (!candidate.isTerminating && (candidate.ready || !known.ready || known.isTerminating)))
+        byAddress.set(`${ip}:${port}`, candidate);
     }
   }
   return [...byAddress.values()];
@@ -176,7 +181,7 @@ function collectCandidates(
 
 function chooseEndpoints(candidates: readonly Candidate[]): Endpoint[] {
   const ready = candidates.filter((candidate) => candidate.ready);
-  const chosen = ready.length > 0 ? ready : candidates.filter((candidate) => candidate.isDraining);
+  const chosen = ready.length > 0 ? ready : candidates.filter(({ serving, isTerminating }) => serving && isTerminating);
   return chosen.map(plainEndpoint).sort((a, b) => (`${a.ip}:${a.port}` < `${b.ip}:${b.port}` ? -1 : 1));
 }
 

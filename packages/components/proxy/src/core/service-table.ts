@@ -105,7 +105,10 @@ const baseChains: Readonly<Record<string, BaseChain>> = {
   },
   "filter-forward": { hook: "type filter hook forward priority 0", rules: outgoingChecks },
   "filter-output": { hook: "type filter hook output priority -90", rules: outgoingChecks },
-  "filter-input": { hook: "type filter hook input priority 0", rules: ["ct state new jump endpoints-check"] },
+  "filter-input": {
+    hook: "type filter hook input priority 0",
+    rules: ["ct state new jump loopback-check", "ct state new jump endpoints-check"],
+  },
 };
 
 const plainChains: Readonly<Record<string, readonly string[]>> = {
@@ -132,7 +135,9 @@ function fixedParts(options: RulePlanOptions): string[] {
   );
   // A port that the Service does not have, then an address that no Service has.
   const unknown = ["IP daddr @cluster-ips goto reject-connection", ...serviceRanges.map((range) => `IP daddr ${range} drop`)];
-  const plain = [...Object.entries({ ...plainChains, "cluster-ips-check": unknown }), ...shared];
+  // Node ports on the loopback address need route_localnet, which would let neighbours reach what listens there.
+  const loopback = family === "IPv4" ? ["ct status dnat return", 'iif != "lo" ip daddr 127.0.0.0/8 drop'] : [];
+  const plain = [...Object.entries({ ...plainChains, "cluster-ips-check": unknown, "loopback-check": loopback }), ...shared];
   const chains = plain.map(([name]) => add("chain", name));
   for (const [name, { hook }] of Object.entries(baseChains)) chains.push(add("chain", `${name} { ${hook}; }`));
   const rules = [...plain, ...Object.entries(baseChains).map(([name, chain]) => [name, chain.rules] as const)];

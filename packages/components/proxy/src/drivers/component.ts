@@ -1,4 +1,5 @@
 // The proxy on a machine: from its flags to its parts at work.
+
 import { componentAgent, TaskGroup } from "@lenj/base";
 import { createApiClient, InformerFactory, loadKubeconfig } from "@lenj/client";
 import {
@@ -13,6 +14,7 @@ import { defaultMetricsAddress, listOf, type ProxyOptions, parseBindAddress, pro
 import { kernelFamilies } from "./kernel-families.js";
 import { removeServiceRules } from "./kernel-rules.js";
 import { PolicyKeeper } from "./policy-keeper.js";
+import { announceStart } from "./start-event.js";
 import { serveStatus } from "./status-server.js";
 import { SyncLoop } from "./sync-loop.js";
 import { monitorTables } from "./table-monitor.js";
@@ -67,6 +69,10 @@ async function start(options: ProxyOptions, context: ComponentContext): Promise<
       (error: unknown) => void logger.warn("Failed to start the metrics server", { error }),
     ),
   ]);
+  if (options.proxyMode === "nftables")
+    announceStart(client, options.hostnameOverride, clock.wallMs()).catch((error: unknown) =>
+      logger.debug("Failed to write event", { error }),
+    );
   const tasks = new TaskGroup();
   informers.start();
   tasks.run("sync loop", (signal) => loop.run(signal));

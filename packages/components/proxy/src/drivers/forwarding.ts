@@ -19,3 +19,12 @@ export function keepForwarding(logger: Logger): () => void {
     }
   };
 }
+
+/** Lets a connection to a node port of 127.0.0.1 leave for its endpoint, as kube-proxy's default mode does. The Service rules must be there. */
+export function routeLoopback(logger: Logger): void {
+  try {
+    writeFileSync("/proc/sys/net/ipv4/conf/all/route_localnet", "1");
+  } catch (error) {
+    logger.warn("Cannot serve node ports on 127.0.0.1", { error });
+  }
+}

@@ -76,7 +76,7 @@ export class ServiceKeeper {
       const options = {
         clusterCIDR: rangeOf(clusterCIDR, family),
         serviceRanges,
-        nodeIPs: nodeIP === undefined ? [] : [nodeIP],
+        nodeIPs: [...(nodeIP === undefined ? [] : [nodeIP]), ...(family === "IPv4" ? ["127.0.0.1"] : [])],
         family,
         hasNumgen,
       };

@@ -2,6 +2,7 @@
 //
 // Y1. A change is applied at once, or `minSyncPeriodMs` after the last sync; changes in between are one sync.
 // Y2. A failed sync is tried again after `retryMs`; the loop itself never ends by it.
+
 import type { Clock, Logger } from "@lenj/base";
 import { defined, delay, Notifier } from "@lenj/base";
 import { type Informer, type InformerFactory, resources } from "@lenj/client";
@@ -10,6 +11,7 @@ import { Counter, Gauge, Histogram, type Registry } from "prom-client";
 import { isProxyHealthy, type ProxyState, removalTaint } from "../core/proxy-health.js";
 import { planRoutes } from "../core/route-plan.js";
 import { rememberHalfClosed } from "./conntrack-timeouts.js";
+import { routeLoopback } from "./forwarding.js";
 import { PodNetwork } from "./pod-network.js";
 import { ServiceKeeper } from "./service-keeper.js";
 
@@ -125,7 +127,10 @@ export class SyncLoop {
     this.#doubt = undefined;
     const nodes = this.#nodes.lister.list();
     const services = await this.#serviceKeeper?.sync(nodes);
-    if (isFirst && services !== undefined) rememberHalfClosed(this.options.closeWaitMs, logger);
+    if (isFirst && services !== undefined) {
+      rememberHalfClosed(this.options.closeWaitMs, logger);
+      routeLoopback(logger);
+    }
     const routesChanged = await this.#podNetwork.sync(planRoutes(nodes, nodeName));
     const tookMs = clock.monotonicMs() - startedMs;
     this.#durations.observe(tookMs / 1_000);
