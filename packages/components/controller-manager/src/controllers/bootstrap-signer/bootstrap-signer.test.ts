@@ -17,6 +17,7 @@ const info = (data: Record<string, string>): corev1.ConfigMap => ({ metadata: { 
 it("signs the cluster's description by each token that may, and takes back what others signed", () => {
   const secrets = [
     token("abcdef"),
+    token("too-long"),
     token("expire", { expiration: "2025-12-31T00:00:00Z" }),
     token("silent", { "usage-bootstrap-signing": "false" }),
   ];

@@ -45,7 +45,8 @@ interface SigningToken {
 function signingToken({ metadata, data }: corev1.Secret, nowMs: number): SigningToken | undefined {
   const read = (key: string): string => decodeUTF8(decodeBase64(data?.[key] ?? ""));
   const [id, secret, expiration] = [read("token-id"), read("token-secret"), read("expiration")];
-  const isUsable = metadata?.name === `bootstrap-token-${id}` && secret !== "" && read("usage-bootstrap-signing") === "true";
+  const isUsable =
+    /^[a-z0-9]{6}$/.test(id) && metadata?.name === `bootstrap-token-${id}` && secret !== "" && read("usage-bootstrap-signing") === "true";
   const isOver = expiration !== "" && !((parseTime(expiration) ?? Number.NaN) > nowMs);
   return isUsable && !isOver ? { id, secret } : undefined;
 }

@@ -74,7 +74,7 @@ export function createDeviceTaintEvictionController(context: ControllerContext):
     apiVersion: "v1",
     kind: "Pod",
     name: "device_taint_eviction",
-    component: "device-taint-eviction",
+    component: "device-taint-eviction-controller",
     resource: resources.pods,
     workers: 8,
     watches: [

@@ -60,6 +60,9 @@ it("pods leave a device that is tainted, at once or when their toleration ends",
   expect(leaving()).toEqual(["at-once DeletionByDeviceTaintManager"]);
   await pass(60_000);
   expect(leaving()).toEqual(["at-once DeletionByDeviceTaintManager", "later DeletionByDeviceTaintManager"]);
+  const conditions = client.objects<corev1.Pod>(resources.pods).flatMap(({ status }) => status?.conditions ?? []);
+  expect(conditions.filter(({ observedGeneration }) => observedGeneration !== undefined)).toEqual([]);
+  expect(client.objects<corev1.Event>(resources.events)[0]?.source).toEqual({ component: "device-taint-eviction-controller" });
   await close();
 });
 

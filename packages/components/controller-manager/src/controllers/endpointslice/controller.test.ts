@@ -198,6 +198,20 @@ it("says why a Service has no topology aware hints, also if no slice changes", a
   await close();
 });
 
+it("does not look at a Service without hints again when a node changes", async () => {
+  const { client, pass, close } = await start();
+  await client.seed(resources.pods, pod("a", "10.1.0.1"));
+  const annotations = { "service.kubernetes.io/topology-mode": "Auto" };
+  await client.create(resources.services, { ...service, metadata: { ...service.metadata, annotations } });
+  await pass(5_000);
+  const before = client.objects(resources.endpointSlices);
+  const body = { metadata: { labels: { "topology.kubernetes.io/zone": "north" } } };
+  await client.patch(resources.nodes, { name: "n1" }, { type: "merge", body });
+  await pass(5_000);
+  expect(client.objects(resources.endpointSlices)).toEqual(before);
+  await close();
+});
+
 it("retries a slice after 1, 2, 4 seconds and so on, 15 times", async () => {
   const attemptsMs: number[] = [];
   const { client, pass, close } = await startTestCluster({

@@ -43,7 +43,8 @@ export function createEndpointSliceController(context: ControllerContext): Contr
       watch(slices, (slice) => (isManaged(slice) ? [serviceNameOf(slice)] : [])),
       // Pods are left out while their node is missing. As upstream, a new zone label shows only at the Service's next reconcile.
       watch(nodes, () => [...lackingNodes], { predicate: (before) => before === undefined }),
-      watch(nodes, () => services.lister.list().filter(wantsTopologyHints).map(objectName), {
+      // Nodes can take hints away from a Service, but it gets them only at its next reconcile.
+      watch(nodes, () => [...hinted], {
         predicate: hasOtherShare,
         batchMs: SHARE_BATCH_MS,
       }),

@@ -288,3 +288,12 @@ describe("planEndpoints()", () => {
     expect(planEndpoints(service(), []).subsets).toEqual([]);
   });
 });
+
+it("drops what others added to a slice when its last endpoint goes", () => {
+  const slices = kept(planEndpointSlices(observe([pod("a")])).create).map((slice) => ({
+    ...slice,
+    metadata: { ...slice.metadata, annotations: { mine: "1" } },
+  }));
+  const { update } = planEndpointSlices(observe([], { slices }));
+  expect(update.map(({ metadata }) => [metadata?.name, metadata?.annotations])).toEqual([["web-0", undefined]]);
+});

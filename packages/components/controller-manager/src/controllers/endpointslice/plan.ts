@@ -77,7 +77,9 @@ function reuseSlices({ create, update, remove }: SliceChanges): void {
     const [wanted] = at < 0 ? [] : create.splice(at, 1);
     if (wanted === undefined) continue;
     remove.splice(remove.indexOf(old), 1);
-    update.push({ ...wanted, metadata: { ...old.metadata, ...wanted.metadata } });
+    // As upstream, nothing that others added to the slice stays.
+    const { name = "", uid = "", resourceVersion = "" } = old.metadata ?? {};
+    update.push({ ...wanted, metadata: { ...wanted.metadata, name, uid, resourceVersion } });
   }
 }
 
@@ -154,10 +156,12 @@ function planAddressType(observed: ObservedService, type: AddressType, plan: Sli
     return;
   }
   // No endpoints at all: one empty slice says that this was looked at.
-  const [keep, ...surplus] = unused;
-  plan.remove.push(...surplus);
-  if (keep === undefined) plan.create.push(newSlice(observed, type, [], []));
-  else pushIfChanged(observed, keep, [], [], plan.update);
+  const empty = newSlice(observed, type, [], []);
+  const [only] = unused;
+  const isEmpty = unused.length === 1 && !only?.endpoints?.length && !only?.ports?.length;
+  if (isEmpty && isSameJSON(only?.metadata?.labels, empty.metadata?.labels)) return;
+  plan.remove.push(...unused);
+  plan.create.push(empty);
 }
 
 /** The order of ports has no meaning. */
@@ -217,7 +221,7 @@ function planGroup(
     for (const endpoint of slice.endpoints ?? []) {
       const uid = endpoint.targetRef?.uid ?? "";
       const wanted = missing.get(uid);
-      if (wanted === undefined || endpoints.length >= observed.endpointsPerSliceMax) continue;
+      if (wanted === undefined) continue;
       missing.delete(uid);
       endpoints.push(isSameJSON(wanted, endpoint) ? endpoint : wanted);
     }

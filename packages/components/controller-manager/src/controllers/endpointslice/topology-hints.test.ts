@@ -23,6 +23,10 @@ describe("topology hints", () => {
     expect(hinted("bbbb", uneven)).toBe("aaab");
   });
 
+  it("are balanced at first, even where each endpoint's own zone would be fair enough", () => {
+    expect(hinted("aaaaaaabbbbb", even)).toBe("baaaaaabbbbb");
+  });
+
   it("stay while they are fair enough", () => {
     expect(hinted("aaab", even, "abab")).toBe("abab");
     expect(hinted("aaabbbb", even, "aaabbbb")).toBe("aaabbbb");

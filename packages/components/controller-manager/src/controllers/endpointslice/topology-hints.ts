@@ -1,6 +1,6 @@
 // Which zone's clients each endpoint is for, so that every zone has as much as its processors' share. Pure.
 //
-// TH1. Hints stay as they are while no zone has more than it may or less than it must: each change reaches every proxy.
+// TH1. Hints stay as they are while every endpoint has one, and no zone has more than it may or less than it must.
 // TH2. Either all ready endpoints have hints, or none: a zone without any would lose the Service.
 // Source: staging/endpointslice/topologycache.
 
@@ -49,11 +49,11 @@ export function planHints(
   if (shares === undefined) return "Insufficient Node information: allocatable CPU or zone not specified on one or more nodes";
   const numbers = `(${endpoints.length} endpoints, ${shares.size} zones)`;
   if (shares.size > endpoints.length) return `Insufficient number of endpoints ${numbers}`;
-  const least = new Map([...shares].map(([zone, share]) => [zone, Math.ceil((share * endpoints.length) / (1 + OVERLOAD_MAX))]));
+  const least = new Map([...shares].map(([zone, share]) => [zone, Math.ceil(share * endpoints.length * (1 / (1 + OVERLOAD_MAX)))]));
   const spare = endpoints.length - [...least.values()].reduce((sum, count) => sum + count, 0);
   if (spare < 0) return `Unable to allocate minimum required endpoints to each zone without exceeding overload threshold ${numbers}`;
   if (endpoints.some(({ zone = "" }) => zone === "")) return "One or more endpoints do not have a zone specified";
-  const kept = new Map(endpoints.map(({ id, zone = "", hint = zone }) => [id, hint]));
+  const kept = new Map(endpoints.map(({ id, hint = "" }) => [id, hint]));
   const isFair = [...least].every(([zone, count]) => {
     const has = countOf(kept, zone);
     return has >= count && has <= count + spare;

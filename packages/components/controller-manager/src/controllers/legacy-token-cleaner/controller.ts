@@ -49,7 +49,7 @@ export function createLegacyTokenCleaner(context: ControllerContext): Controller
       const { namespace = "", name = "", annotations = {} } = object.metadata ?? {};
       const account = accounts.lister.get(namespace, annotations["kubernetes.io/service-account.name"] ?? "");
       const isAutomatic =
-        account?.metadata?.uid === annotations["kubernetes.io/service-account.uid"] &&
+        [undefined, "", account?.metadata?.uid].includes(annotations["kubernetes.io/service-account.uid"]) &&
         (account?.secrets ?? []).some((reference) => reference.name === name);
       // Nobody asks about tokens that stay anyway.
       if (!isAutomatic) return undefined;
@@ -58,13 +58,20 @@ export function createLegacyTokenCleaner(context: ControllerContext): Controller
         isAutomatic,
         nowMs: clock.wallMs(),
         periodMs: config.legacyTokenCleanUpPeriodMs,
-        // Pods name secrets in many places: any mention counts.
-        isInUse: pods.lister.list(namespace).some(({ spec }) => JSON.stringify(spec).includes(JSON.stringify(name))),
+        isInUse: pods.lister.list(namespace).some(({ spec }) => namesSecret(spec, name)),
         trackedSinceMs: await trackedSince(signal),
       };
     },
     plan: planLegacyToken,
   });
+}
+
+/** Each field of a pod that names a Secret has "secret" in its own name, or in that of the object around it. */
+function namesSecret(value: unknown, name: string, isReference = false): boolean {
+  if (typeof value !== "object" || value === null) return isReference && value === name;
+  return Object.entries(value).some(([key, inner]) =>
+    namesSecret(inner, name, /secret/i.test(key) || (isReference && /^(name|\d+)$/.test(key))),
+  );
 }
 
 export function planLegacyToken({ object, isAutomatic, isInUse, trackedSinceMs, periodMs, nowMs }: ObservedLegacyToken): Plan {

@@ -66,7 +66,7 @@ it("spares tokens that pods name, and those made by hand", async () => {
           type: "kubernetes.io/service-account-token",
         });
       const volumes = [{ name: "token", secret: { secretName: "mounted" } }];
-      const spec = { containers: [{ name: "c", image: "i" }], volumes };
+      const spec = { containers: [{ name: "unused", image: "i" }], volumes };
       await client.create(resources.pods, { metadata: { name: "p", namespace }, spec });
     },
   });
@@ -93,8 +93,8 @@ it("looks at a token again when it learns that its account names it", async () =
   const name = "kube-apiserver-legacy-service-account-token-tracking";
   await client.create(resources.configMaps, { metadata: { namespace: "kube-system", name }, data: { since: "1970-01-01" } });
   const key = { namespace, name: "robot" };
-  const { metadata } = await client.create<corev1.ServiceAccount>(resources.serviceAccounts, { metadata: key });
-  const annotations = { "kubernetes.io/service-account.name": "robot", "kubernetes.io/service-account.uid": metadata?.uid ?? "" };
+  await client.create(resources.serviceAccounts, { metadata: key });
+  const annotations = { "kubernetes.io/service-account.name": "robot" };
   await client.create(resources.secrets, { metadata: { ...key, annotations }, type: "kubernetes.io/service-account-token" });
   await cluster.pass(3_000);
   await client.patch(resources.serviceAccounts, key, { type: "merge", body: { secrets: [{ name: "robot" }] } });

@@ -1,5 +1,5 @@
 // Hands out equal parts of an address range. Source: pkg/controller/nodeipam/ipam/cidrset.
-import { formatIP, parseIP, parseIPRange } from "@lenj/base";
+import { formatIP, parseIPRange } from "@lenj/base";
 
 export class CIDRSet {
   readonly #isIPv6: boolean;
@@ -23,15 +23,13 @@ export class CIDRSet {
     this.#count = 2 ** Math.min(nodeMaskSize - maskSize, 16);
   }
 
-  /** Marks a range given out earlier. Ranges outside are ignored. */
+  /** Marks all parts that a range overlaps. */
   occupy(cidr: string): void {
-    const part = this.#partOf(cidr);
-    if (part !== undefined) this.#used.add(part);
+    for (const part of this.#partsOf(cidr)) this.#used.add(part);
   }
 
   release(cidr: string): void {
-    const part = this.#partOf(cidr);
-    if (part !== undefined) this.#used.delete(part);
+    for (const part of this.#partsOf(cidr)) this.#used.delete(part);
   }
 
   /** Undefined: all parts are in use. Parts are used in turn, so that a freed one rests for a while. */
@@ -47,10 +45,11 @@ export class CIDRSet {
     return undefined;
   }
 
-  #partOf(cidr: string): number | undefined {
-    const address = parseIP(cidr.split("/")[0] ?? "");
-    if (address?.bits !== this.#bits) return undefined;
-    const part = (address.value - this.#base) >> BigInt(this.#bits - this.#nodeMaskSize);
-    return part >= 0n && part < BigInt(this.#count) ? Number(part) : undefined;
+  #partsOf(cidr: string): number[] {
+    if (cidr.includes(":") !== this.#isIPv6) return [];
+    const { first, size } = parseIPRange(cidr);
+    const partOf = (address: bigint): number => Number((address - this.#base) >> BigInt(this.#bits - this.#nodeMaskSize));
+    const [from, to] = [Math.max(0, partOf(first)), Math.min(this.#count - 1, partOf(first + size - 1n))];
+    return Array.from({ length: Math.max(0, to - from + 1) }, (_, offset) => from + offset);
   }
 }

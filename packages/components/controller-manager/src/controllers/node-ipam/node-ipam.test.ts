@@ -31,6 +31,12 @@ describe("CIDRSet", () => {
     expect([set.allocate(), set.allocate()]).toEqual(parts);
   });
 
+  it("gives out no part of a node's larger range", () => {
+    const set = new CIDRSet("10.0.0.0/16", 24);
+    set.occupy("10.0.0.0/22");
+    expect(set.allocate()).toBe("10.0.4.0/24");
+  });
+
   it("uses a freed part last, and knows when all are given", () => {
     const set = new CIDRSet("10.0.0.0/22", 24);
     set.occupy("10.0.1.0/24");

@@ -119,3 +119,7 @@ describe("planNode()", () => {
     ]);
   });
 });
+
+it("leaves the conditions of a silent node whose Ready is Unknown already", () => {
+  expect(planNode({ node: node("Unknown"), isSilent: true, evictions: "allowed", now }).conditions).toBeUndefined();
+});

@@ -79,8 +79,8 @@ function silentConditions(current: readonly corev1.NodeCondition[], createdAt: s
     message: known === undefined ? "Kubelet never posted node status." : "Kubelet stopped posting node status.",
     lastTransitionTime: now,
   });
-  const isDone = KUBELET_CONDITIONS.every((type) => current.find((condition) => condition.type === type)?.status === "Unknown");
-  if (isDone) return current;
+  // As upstream, the others change only along with Ready.
+  if (current.some(({ type, status }) => type === "Ready" && status === "Unknown")) return current;
   const isStale = (one: corev1.NodeCondition): boolean => one.status !== "Unknown" && KUBELET_CONDITIONS.some((type) => type === one.type);
   return [
     // The order stays: scripts take the last condition for Ready.

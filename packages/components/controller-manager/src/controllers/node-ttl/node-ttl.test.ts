@@ -19,6 +19,7 @@ describe("planTokenExpiry()", () => {
   it("waits for the moment, then deletes the token", () => {
     expect(planTokenExpiry({ object: token("2026-01-01T00:01:00Z"), nowMs })).toEqual({ requeueAfterMs: 60_000 });
     expect(planTokenExpiry({ object: token("2025-12-31T23:59:59Z"), nowMs }).actions).toHaveLength(1);
+    expect(planTokenExpiry({ object: token(""), nowMs })).toEqual({});
     expect(planTokenExpiry({ object: token("nonsense"), nowMs }).actions).toHaveLength(1);
     expect(planTokenExpiry({ object: { metadata: { name: "t" }, data: {} }, nowMs })).toEqual({});
   });

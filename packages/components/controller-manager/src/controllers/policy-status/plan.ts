@@ -6,6 +6,7 @@ import {
   compile,
   createEnvironment,
   dynType,
+  namespaceType,
   requestType,
   structType,
 } from "@lenj/apimachinery/cel";
@@ -51,7 +52,7 @@ function mistakeIn(
       oldObject: type,
       request: requestType,
       ...authorizerTypes,
-      namespaceObject: dynType,
+      namespaceObject: namespaceType,
       ...(spec.paramKind !== undefined && { params }),
       variables: structType("kubernetes.variables", fields),
     };
@@ -70,7 +71,7 @@ function mistakeIn(
     compileHere(expression);
     return undefined;
   } catch (error) {
-    if (error instanceof CelCompileError) return `compilation failed: ${error.message}`;
+    if (error instanceof CelCompileError) return error.message;
     throw error;
   }
 }

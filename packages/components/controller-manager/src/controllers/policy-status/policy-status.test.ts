@@ -36,11 +36,15 @@ it("finds fields and types that the objects do not have", async () => {
     "object.spec.replicas <= 5 && object.spec.template.spec.containers.all(c, c.image != '')",
     "object.metadata.creationTimestamp < timestamp('2030-01-01T00:00:00Z')",
   );
-  expect(missing).toContain(
-    "spec.validations[0].expression: apps/v1, Kind=Deployment: compilation failed: ERROR: <input>:1:12: undefined field 'replicsa'",
-  );
+  expect(missing).toContain("spec.validations[0].expression: apps/v1, Kind=Deployment: ERROR: <input>:1:12: undefined field 'replicsa'");
   expect(wrong).toContain("found no matching overload for '_==_' applied to '(int, string)'");
   expect(others).toEqual([]);
+});
+
+it("knows the fields of the namespace", async () => {
+  expect(await warningsOf("deployments", "namespaceObject.labels.size() > 0")).toEqual([
+    expect.stringContaining("undefined field 'labels'"),
+  ]);
 });
 
 it("has nothing to say where any resource may come", async () => {

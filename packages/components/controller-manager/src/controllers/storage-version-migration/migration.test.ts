@@ -66,7 +66,7 @@ it("writes what is stored in another version, and then says that none is left", 
 
   const after = await versionsOf();
   expect(after.map((version, position) => version === before[position])).toEqual([false, false, true]);
-  for (const name of ["first", "second"]) expect(await conditionsOf(name)).toEqual(["Succeeded=True", "Running=False Migration completed"]);
+  for (const name of ["first", "second"]) expect(await conditionsOf(name)).toEqual(["Running=False Migration completed", "Succeeded=True"]);
   const definition = await cluster.client.get<apiextensionsv1.CustomResourceDefinition>(definitions, { name: "shirts.example.com" });
   expect(definition.status?.storedVersions).toEqual(["v2"]);
   expect(definition.status?.conditions).toContainEqual(
@@ -84,10 +84,10 @@ it("fails for what cannot be written, and for what nobody serves a minute later"
   await migrate("unknown", "trousers");
   await cluster.pass(10_000);
   expect(await conditionsOf("read-only")).toEqual([
-    'Failed=True resource "example.com/v1, Resource=looks" does not support discovery operations: [update patch list]',
     "Running=False Migration completed",
+    'Failed=True resource "example.com/v1, Resource=looks" does not support discovery operations: [update patch list]',
   ]);
   expect(await conditionsOf("unknown")).toEqual(["Running=True The migration is running"]);
   await cluster.pass(60_000);
-  expect(await conditionsOf("unknown")).toEqual(["Failed=True resource does not exist in discovery", "Running=False Migration completed"]);
+  expect(await conditionsOf("unknown")).toEqual(["Running=False Migration completed", "Failed=True resource does not exist in discovery"]);
 });

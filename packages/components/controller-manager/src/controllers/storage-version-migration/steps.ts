@@ -40,11 +40,12 @@ export function withCondition(
   condition: Pick<metav1.Condition, "type" | "status" | "reason" | "message">,
   nowMs: number,
 ): Migration {
-  const others = (migration.status?.conditions ?? []).filter(({ type }) => type !== condition.type);
-  return {
-    ...migration,
-    status: { ...migration.status, conditions: [...others, { ...condition, lastTransitionTime: formatTime(nowMs) }] },
-  };
+  const known = migration.status?.conditions ?? [];
+  const next = { ...condition, lastTransitionTime: formatTime(nowMs) };
+  const conditions = known.some(({ type }) => type === next.type)
+    ? known.map((one) => (one.type === next.type ? next : one))
+    : [...known, next];
+  return { ...migration, status: { ...migration.status, conditions } };
 }
 
 /** Resource versions of one resource are numbers, of any length. */

@@ -62,7 +62,11 @@ function usedTolerations(tolerations: readonly corev1.Toleration[], taints: read
 }
 
 function evict(pod: corev1.Pod, because: string, nowMs: number): TaintPlan {
-  const cause = { reason: "DeletionByTaintManager", message: "Taint manager: deleting due to NoExecute taint" };
+  const cause = {
+    reason: "DeletionByTaintManager",
+    message: "Taint manager: deleting due to NoExecute taint",
+    ...defined({ observedGeneration: pod.metadata?.generation }),
+  };
   const isMarked = pod.status?.conditions?.some(
     ({ type, status, reason }) => type === "DisruptionTarget" && status === "True" && reason === cause.reason,
   );
@@ -79,7 +83,7 @@ function evict(pod: corev1.Pod, because: string, nowMs: number): TaintPlan {
 export function evictionActions(
   pod: corev1.Pod,
   because: string,
-  cause: { readonly reason: string; readonly message: string },
+  cause: Pick<corev1.PodCondition, "reason" | "message" | "observedGeneration">,
   nowMs: number,
 ): [mark: Action, remove: Action] {
   const condition: corev1.PodCondition = {
@@ -87,7 +91,6 @@ export function evictionActions(
     status: "True",
     ...cause,
     lastTransitionTime: formatTime(nowMs),
-    ...defined({ observedGeneration: pod.metadata?.generation }),
   };
   const target = { resource: resources.pods, object: pod, because } as const;
   return [

@@ -28,7 +28,7 @@ export function createTokenCleaner(context: ControllerContext): Controller {
 
 export function planTokenExpiry({ object, nowMs }: { readonly object: corev1.Secret; readonly nowMs: number }): Plan {
   const encoded = object.data?.["expiration"];
-  if (encoded === undefined) return {};
+  if (!encoded) return {};
   const text = new TextDecoder().decode(Uint8Array.from(atob(encoded), (letter) => letter.charCodeAt(0)));
   const leftMs = (parseTime(text) ?? Number.NaN) - nowMs;
   if (leftMs > 0) return { requeueAfterMs: leftMs };
