@@ -57,11 +57,13 @@ export function checkConditions(
   conditions: readonly Condition[],
   data: Readonly<Record<string, unknown>>,
 ): { isMatch: boolean; errors: string[] } {
+  // Conditions see the requested resource, also where an equivalent one matched.
+  const request = data["request"] as { readonly requestResource: object };
   let left = conditionsCostMax;
   let isMatch = true;
   const errors: string[] = [];
   for (const { program, error, expression } of conditions) {
-    const outcome = program?.evaluate({ ...data, namespaceObject: null });
+    const outcome = program?.evaluate({ ...data, request: { ...request, resource: request.requestResource }, namespaceObject: null });
     left -= outcome?.cost ?? 0;
     if (left < 0) return { isMatch: false, errors: [outOfBudget] };
     if (outcome?.value === false) isMatch = false;

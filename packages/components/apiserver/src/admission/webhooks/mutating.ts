@@ -67,9 +67,8 @@ export function mutatingWebhooks(tools: AdmissionDependencies & AdmissionTools):
       for (const candidate of configured) {
         const { webhook, configuration, index } = candidate;
         const id = `${configuration}/${webhook.name}/${index}`;
-        if (!round.isDue(id)) continue;
         const invocation = await webhooks.match(candidate, write);
-        if (invocation === undefined) continue;
+        if (invocation === undefined || !round.isDue(id)) continue;
         round.onSeen(id, { isChanged: await apply(invocation, write), isRepeatable: webhook.reinvocationPolicy === "IfNeeded" });
       }
       round.end();

@@ -52,7 +52,7 @@ export function readResponse(answer: unknown, review: Review, isMutating: boolea
       throw new Error(`expected response.uid=${JSON.stringify(review.request.uid)}, got ${JSON.stringify(uid ?? "")}`);
     if (apiVersion !== review.apiVersion || kind !== review.kind)
       throw new Error(
-        `expected webhook response of admission.k8s.io/v1, Kind=AdmissionReview, got ${String(apiVersion)}, Kind=${String(kind)}`,
+        `expected webhook response of admission.k8s.io/v1, Kind=AdmissionReview, got ${apiVersion || "/"}, Kind=${kind ?? ""}`,
       );
     if (!isMutating && patch) throw new Error("validating webhook may not return response.patch");
     if (!isMutating && patchType !== undefined && patchType !== null)
@@ -104,7 +104,7 @@ const responseFields: readonly (readonly [path: string, json: string, go: string
 const jsonTypeOf = (value: unknown): string => (Array.isArray(value) ? "array" : typeof value === "boolean" ? "bool" : typeof value);
 
 /** Throws Error for a field that Go could not decode. That is a failed call, so the failurePolicy decides. */
-export function checkTypes(answer: unknown): void {
+export function checkTypes(answer: unknown, review: Review): void {
   for (const [path, json, go, struct = "AdmissionResponse"] of responseFields) {
     const check = (value: unknown, wanted: string, type: string): void => {
       if (value != null && jsonTypeOf(value) !== wanted)
@@ -114,6 +114,15 @@ export function checkTypes(answer: unknown): void {
     check(value, json, go);
     if (go.endsWith("]string")) for (const item of Object.values(value ?? {})) check(item, "string", "string");
   }
+  const { apiVersion, kind, response } = (answer ?? {}) as Partial<Review> & { readonly response?: { readonly patch?: string } };
+  const badByte = response?.patch?.search(/[^\w+/=\r\n]|_/) ?? -1;
+  if (badByte >= 0) throw new Error(`illegal base64 data at input byte ${badByte}`);
+  const [got = "", wanted] = [apiVersion || review.apiVersion, review.apiVersion].map(
+    (text) => /^admission\.k8s\.io\/(v1|v1beta1)$/.exec(text)?.[1],
+  );
+  if (got === "" || (kind && kind !== review.kind))
+    throw new Error(`no kind "${kind || review.kind}" is registered for version "${apiVersion || review.apiVersion}"`);
+  if (got !== wanted) throw new Error(`converting (${got}.AdmissionReview) to (${wanted}.AdmissionReview): unknown conversion`);
 }
 
 /** A webhook's no, in its own words. Source: pkg/admission/plugin/webhook/errors/statuserror.go. */
@@ -123,7 +132,7 @@ export function rejection(webhook: string, status: metav1.Status = {}): StatusEr
   return new StatusError({
     ...newPlainError("").status,
     ...status,
-    status: "Failure",
+    status: status.status && status.status !== "Success" ? status.status : "Failure",
     message: message ? `${head}: ${message}` : reason ? `${head}: ${reason}` : `${head} without explanation`,
     code: code < 400 ? 400 : code,
   } as StatusError["status"]);

@@ -13,18 +13,17 @@ export function validatingWebhooks(tools: AdmissionDependencies & AdmissionTools
         const invocation = await webhooks.match(configured, write);
         if (invocation !== undefined) wanted.push(invocation);
       }
-      const answers = await Promise.allSettled(
-        wanted.map(async (invocation, position) => {
-          const outcome = await webhooks.ask(invocation, write);
-          if ("patch" in outcome) return;
-          const { name = "", failurePolicy } = invocation.webhook;
-          if (failurePolicy !== "Ignore") throw failedClosed(outcome.failure);
-          write.addAuditAnnotation(`failed-open.validating.webhook.admission.k8s.io/round_0_index_${position}`, name);
-        }),
-      );
-      // The first by name is told, so that the same write gets the same answer.
-      const refused = answers.find((answer) => answer.status === "rejected");
-      if (refused !== undefined) throw refused.reason;
+      const ask = async (invocation: Invocation, position: number): Promise<void> => {
+        const outcome = await webhooks.ask(invocation, write);
+        if ("patch" in outcome) return;
+        const { name = "", failurePolicy } = invocation.webhook;
+        if (failurePolicy !== "Ignore") throw failedClosed(outcome.failure);
+        write.addAuditAnnotation(`failed-open.validating.webhook.admission.k8s.io/round_0_index_${position}`, name);
+      };
+      // All are awaited, and the client learns of the refusal that arrived first.
+      const refusals: unknown[] = [];
+      await Promise.all(wanted.map((invocation, position) => ask(invocation, position).catch((error: unknown) => refusals.push(error))));
+      if (refusals.length > 0) throw refusals[0];
     },
   };
 }

@@ -26,16 +26,18 @@ let front: TestFront;
 let hooks: Record<string, Hook>;
 let asked: string[];
 let lastTimeout: string;
+let envelope: object;
 
 beforeEach(async () => {
   hooks = {};
   asked = [];
+  envelope = {};
   const call = async ({ url = "" }: WebhookTarget, body: object): Promise<unknown> => {
     const { request, apiVersion, kind } = body as { request: Request; apiVersion: string; kind: string };
     const [, name = "", timeout = ""] = /^https:\/\/(\w+)\/\?timeout=(\d+s)$/.exec(url) ?? [];
     lastTimeout = timeout;
     asked.push(`${name} ${request.operation} ${request.object?.metadata?.name ?? ""}`);
-    return { apiVersion, kind, response: { uid: request.uid, ...(await (hooks[name] as Hook)(request)) } };
+    return { apiVersion, kind, ...envelope, response: { uid: request.uid, ...(await (hooks[name] as Hook)(request)) } };
   };
   test = await startTestAssembly({ declarations: builtinResources, plugins: "those of a server", webhooks: { call } });
   front = new TestFront(test);
@@ -67,6 +69,27 @@ const create = (name: string, more: object = {}): ReturnType<TestFront["request"
   front.request("POST", "/api/v1/namespaces/default/configmaps", { body: { metadata: { name }, ...more } });
 
 describe("validating webhooks", () => {
+  it.each([
+    ["v1", { apiVersion: undefined, kind: undefined }, "Kind=AdmissionReview, got /, Kind="],
+    ["v1beta1", { apiVersion: "admission.k8s.io/v1" }, "converting (v1.AdmissionReview) to (v1beta1.AdmissionReview): unknown conversion"],
+    ["v1beta1", { kind: "AdmissionResponse" }, 'no kind "AdmissionResponse" is registered for version "admission.k8s.io/v1beta1"'],
+  ])("fail if they respond to %s with %j", async (version, given, ending) => {
+    await configure("Validating", { a: { does: () => allow, admissionReviewVersions: [version] } });
+    envelope = given;
+    expect((await create("a")).document).toHaveProperty("message", expect.stringContaining(ending));
+  });
+
+  it("fail with a patch that is not base64", async () => {
+    await configure("Validating", { a: { does: () => ({ ...allow, patch: "[]" }) } });
+    expect((await create("a")).document).toHaveProperty("message", expect.stringContaining("illegal base64 data at input byte 0"));
+  });
+
+  it("report the refusal that arrives first", async () => {
+    const late: Hook = () => new Promise((resolve) => setImmediate(resolve, { allowed: false }));
+    await configure("Validating", { a: { does: late }, b: { does: () => ({ allowed: false, status: { status: "Denied" } }) } });
+    expect((await create("a")).document).toMatchObject({ status: "Denied", message: expect.stringContaining("b.example.com") });
+  });
+
   it("learn their timeout, or the time that the request has left", async () => {
     await configure("Validating", { a: { does: () => allow } });
     await create("a");

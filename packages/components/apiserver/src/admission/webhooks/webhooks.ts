@@ -3,7 +3,15 @@
 // Owns:  what is compiled for each configuration.
 // W1. A webhook that cannot be asked says no, unless its failurePolicy is Ignore. A webhook that was asked and says no is always heard.
 // W2. Dry runs reach only webhooks that promise to have no side effects then; else the dry run fails.
-import { generateUID, isStatusError, newBadRequest, newForbidden, newInternalError, type StatusError } from "@lenj/apimachinery";
+import {
+  generateUID,
+  isQualifiedName,
+  isStatusError,
+  newBadRequest,
+  newForbidden,
+  newInternalError,
+  type StatusError,
+} from "@lenj/apimachinery";
 import type { admissionregistrationv1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../../auth/ports.js";
 import { deadlineMsOf } from "../../request/webhook-time.js";
@@ -109,7 +117,7 @@ export class Webhooks {
       const leftSeconds = Math.ceil((deadlineMsOf(write.signal) - startMs) / 1_000);
       const config = { ...withTimeout(clientConfig, Math.min(timeoutSeconds, leftSeconds)), ...credentialsFor(clientConfig, this.#users) };
       answer = await this.#tools.webhooks.call(config, review, { timeoutMs, signal: write.signal });
-      checkTypes(answer);
+      checkTypes(answer, review);
     } catch (error) {
       write.signal.throwIfAborted();
       return fail(`failed to call webhook: ${(error as Error).message}`, isStatusError(error) ? error.status.code : 503);
@@ -120,7 +128,8 @@ export class Webhooks {
     } catch (error) {
       return fail(`received invalid webhook response: ${(error as Error).message}`);
     }
-    for (const [key, value] of Object.entries(response.auditAnnotations)) write.addAuditAnnotation(`${name}/${key}`, value);
+    for (const [key, value] of Object.entries(response.auditAnnotations))
+      if (isQualifiedName(`${name}/${key}`).length === 0) write.addAuditAnnotation(`${name}/${key}`, value);
     for (const text of response.warnings) write.addWarning(text);
     if (!response.allowed) {
       const refusal = rejection(name, response.status);
