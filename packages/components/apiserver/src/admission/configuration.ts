@@ -7,7 +7,7 @@ import { joinProblems } from "../auth/problems.js";
 import { readEventLimits } from "./optional/event-rate-limit.js";
 import { type ImagePolicyRules, readImagePolicy } from "./optional/image-policy.js";
 import { readNodeSelectors } from "./optional/pod-node-selector.js";
-import { isVersion, type PodPolicy, type PodSecurityConfiguration, parseLevel, type Standard } from "./pod-security/policy.js";
+import { isVersion, modes, type PodPolicy, type PodSecurityConfiguration, parseLevel, type Standard } from "./pod-security/policy.js";
 import type { PluginRules } from "./ports.js";
 
 /** The kubeconfigs that it names are still to be read. */
@@ -26,7 +26,6 @@ interface WirePodSecurity {
   readonly exemptions?: { readonly [Of in Exempted]?: readonly string[] };
 }
 
-const modes = ["enforce", "audit", "warn"] as const;
 const typed = { apiVersion: true, kind: true } as const;
 const podSecurityFields: Known = {
   ...typed,

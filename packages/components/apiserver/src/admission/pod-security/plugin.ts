@@ -1,15 +1,18 @@
 // Holds pods to the standard that their namespace's labels name: refuses them, or tells the client or the audit log.
 // Source: k8s.io/pod-security-admission admission/admission.go.
-import { newForbidden, newInternalError, newInvalid } from "@lenj/apimachinery";
+
+import { formatFieldError, newForbidden, newInternalError, newInvalid } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../../auth/ports.js";
 import { templateAt, templatePathOf } from "../pod-templates.js";
 import type { AdmissionAttributes, AdmissionDependencies, AdmissionPlugin } from "../ports.js";
+import { aggregate } from "../refusal.js";
 import {
   type Finding,
   findViolations,
   formatStandard,
   labelPrefix,
+  modes,
   openPolicy,
   type PodPolicy,
   type PodSecurityConfiguration,
@@ -21,6 +24,7 @@ import { containersOf, type PodFacts } from "./rule.js";
 
 type Pod = KubeObject & corev1.Pod;
 type Namespace = KubeObject & corev1.Namespace;
+type Check = (standard: Standard, pod: PodFacts) => Finding | undefined;
 
 const namespaces = { group: "", resource: "namespaces" };
 const pods = { group: "", resource: "pods" };
@@ -45,21 +49,14 @@ export function podSecurity({
   reader,
   podSecurity: configuration,
   onPodSecurity,
+  emulation,
 }: AdmissionDependencies & PodSecurityObserver): AdmissionPlugin {
   const { defaults = openPolicy, exemptions = nobody } = configuration ?? {};
-  const isExempt = (write: AdmissionAttributes, spec: corev1.PodSpec | undefined): boolean => {
-    const { namespaces: exempted, usernames, runtimeClasses } = exemptions;
-    const by = exempted.has(write.namespace)
-      ? "namespace"
-      : usernames.has(write.user.username)
-        ? "user"
-        : runtimeClasses.has(spec?.runtimeClassName ?? "")
-          ? "runtimeClass"
-          : undefined;
-    if (by === undefined) return false;
+  const check: Check = (standard, pod) => findViolations(standard, pod, emulation?.release);
+  const hasExemptClass = ({ spec }: Pick<Pod, "spec">): boolean => exemptions.runtimeClasses.has(spec?.runtimeClassName ?? "");
+  const exempt = (write: AdmissionAttributes, by: string): void => {
     write.addAuditAnnotation(`${labelPrefix}exempt`, by);
     onPodSecurity?.(write);
-    return true;
   };
   const namespaceOf = async ({ namespace, signal }: AdmissionAttributes): Promise<Namespace> => {
     const found =
@@ -68,6 +65,13 @@ export function podSecurity({
     if (found === undefined) throw newInternalError(new Error(`failed to lookup namespace "${namespace}"`));
     return found;
   };
+  const namespaceWarnings = (write: AdmissionAttributes): string[] => {
+    const policy = policyToAnnounce(write, defaults);
+    if (policy === undefined) return [];
+    if (exemptions.namespaces.has(write.name)) return exemptionWarnings(write, policy, defaults);
+    const existing = reader.list<Pod>(pods, write.name).filter((pod) => !hasExemptClass(pod));
+    return write.operation === "CREATE" ? [] : warningsAbout(write.name, existing, policy.enforce, check);
+  };
   return {
     name: "PodSecurity",
     handles: (operation) => operation === "CREATE" || operation === "UPDATE",
@@ -75,40 +79,37 @@ export function podSecurity({
       const { resource, subresource, object } = write;
       const count = (result: Evaluation): void => onPodSecurity?.(write, result);
       const of = `${resource.group}/${resource.resource}`;
-      if (of === "/namespaces" && subresource === "")
-        checkNamespace(write, defaults, () => (exemptions.namespaces.has(write.name) ? [] : reader.list<Pod>(pods, write.name)));
-      else if (of === "/pods" && !harmlessSubresources.has(subresource)) {
-        const pod = object as Pod;
-        if (isExempt(write, pod.spec)) return;
-        const isJudged = write.operation === "CREATE" || hasOtherPrograms(pod, write.oldObject as Pod);
-        const namespace = isJudged ? await namespaceOf(write) : reader.get<Namespace>(namespaces, undefined, write.namespace);
-        const policy = policyIn(write, namespace ?? {}, defaults);
-        const isOpen = [policy.enforce, policy.audit, policy.warn].every(({ level }) => level === "privileged");
-        if (isOpen) {
-          write.addAuditAnnotation(`${labelPrefix}enforce-policy`, "privileged:latest");
-          count({ decision: "allow", mode: "enforce", standard: policy.enforce });
-        } else if (isJudged) judge(write, policy, factsOf(pod), true, count);
-      } else {
-        const path = templatePathOf(write);
-        const template = path === undefined ? undefined : templateAt(path, object);
-        if (template === undefined || isExempt(write, template.spec)) return;
-        judge(write, policyIn(write, await namespaceOf(write), defaults), factsOf(template), false, count);
+      if (of === "/namespaces" && subresource === "") {
+        for (const text of namespaceWarnings(write)) write.addWarning(text);
+        return;
       }
+      const isPod = of === "/pods" && !harmlessSubresources.has(subresource);
+      const path = templatePathOf(write);
+      const pod = isPod ? (object as Pod) : path === undefined ? undefined : templateAt(path, object);
+      if (pod === undefined) return;
+      if (exemptions.namespaces.has(write.namespace)) return exempt(write, "namespace");
+      if (exemptions.usernames.has(write.user.username)) return exempt(write, "user");
+      const isJudged = !isPod || write.operation === "CREATE" || hasOtherPrograms(pod, write.oldObject as Pod);
+      const namespace = isJudged ? await namespaceOf(write) : reader.get<Namespace>(namespaces, undefined, write.namespace);
+      const { policy, errors } = policyOf(namespace?.metadata?.labels, defaults);
+      if (errors.length === 0 && modes.every((mode) => policy[mode].level === "privileged" || (mode === "enforce" && !isPod))) {
+        if (!isPod) return;
+        write.addAuditAnnotation(`${labelPrefix}enforce-policy`, "privileged:latest");
+        return count({ decision: "allow", mode: "enforce", standard: policy.enforce });
+      }
+      if (!isJudged) return;
+      if (hasExemptClass(pod)) return exempt(write, "runtimeClass");
+      if (errors.length > 0)
+        write.addAuditAnnotation(`${labelPrefix}error`, `Failed to parse policy: ${aggregate(errors.map(formatFieldError))}`);
+      judge(write, policy, (standard) => check(standard, factsOf(pod)), isPod, count);
     },
   };
-}
-
-function policyIn(write: AdmissionAttributes, { metadata }: Namespace, defaults: PodPolicy): PodPolicy {
-  const { policy, errors } = policyOf(metadata?.labels, defaults);
-  const texts = errors.map(({ field, body }) => `${field}: ${body}`);
-  if (texts.length > 0) write.addAuditAnnotation(`${labelPrefix}error`, `Failed to parse policy: ${texts.join(", ")}`);
-  return policy;
 }
 
 function judge(
   write: AdmissionAttributes,
   policy: PodPolicy,
-  pod: PodFacts,
+  check: (standard: Standard) => Finding | undefined,
   isEnforced: boolean,
   count: (result: Evaluation) => void,
 ): void {
@@ -117,7 +118,7 @@ function judge(
   const find = (mode: keyof PodPolicy): Finding | undefined => {
     const standard = policy[mode];
     const key = formatStandard(standard);
-    if (!found.has(key)) found.set(key, findViolations(standard, pod));
+    if (!found.has(key)) found.set(key, check(standard));
     const finding = found.get(key);
     if (finding !== undefined || mode === "enforce") count({ decision: finding ? "deny" : "allow", mode, standard });
     return finding;
@@ -137,24 +138,34 @@ function judge(
   if (warned !== undefined) write.addWarning(`would violate PodSecurity "${formatStandard(warn)}": ${warned.details}`);
 }
 
-/** Labels must be readable, and who makes a namespace stricter learns which of its pods could not come again. */
-function checkNamespace(write: AdmissionAttributes, defaults: PodPolicy, podsOf: () => readonly Pod[]): void {
+/** Refuses new mistakes in a namespace's labels. Returns the policy of a new namespace, or one that may forbid more than before. */
+function policyToAnnounce(write: AdmissionAttributes, defaults: PodPolicy): PodPolicy | undefined {
   const { policy, errors } = policyOf(write.object?.metadata?.labels, defaults);
   const before = write.operation === "UPDATE" ? policyOf(write.oldObject?.metadata?.labels, defaults) : undefined;
   const isKnownProblem = before !== undefined && JSON.stringify(before.errors) === JSON.stringify(errors);
   if (errors.length > 0 && !isKnownProblem) throw newInvalid({ group: "", kind: "Namespace" }, write.name, errors);
-  if (before === undefined) return;
+  if (before === undefined) return policy;
   const { enforce } = policy;
   const old = before.policy.enforce;
   const isStricter = enforce.version === old.version ? strictness(enforce) > strictness(old) : enforce.level !== "privileged";
-  if (isStricter) for (const text of warningsAbout(write.name, podsOf(), enforce)) write.addWarning(text);
+  return isStricter ? policy : undefined;
 }
 
-function warningsAbout(namespace: string, all: readonly Pod[], standard: Standard): string[] {
+function exemptionWarnings({ name, object }: AdmissionAttributes, policy: PodPolicy, defaults: PodPolicy): string[] {
+  const effectOf = (of: PodPolicy): string => modes.map((mode) => (of[mode].level === "privileged" ? "" : formatStandard(of[mode]))).join();
+  if ([openPolicy, defaults].some((other) => effectOf(other) === effectOf(policy))) return [];
+  const labels = object?.metadata?.labels ?? {};
+  const ignored = modes
+    .filter((mode) => policy[mode].level !== "privileged" && (labelPrefix + mode in labels || `${labelPrefix}${mode}-version` in labels))
+    .map((mode) => `${mode}=${formatStandard(policy[mode])}`);
+  return [`namespace "${name}" is exempt from Pod Security, and the policy (${ignored.join(", ")}) will be ignored`];
+}
+
+function warningsAbout(namespace: string, all: readonly Pod[], standard: Standard, check: Check): string[] {
   const checked = all.slice(0, checkedPodsMax);
   const names = new Map<string, string[]>();
   for (const pod of checked) {
-    const reasons = findViolations(standard, factsOf(pod))?.reasons;
+    const reasons = check(standard, factsOf(pod))?.reasons;
     if (reasons !== undefined) names.set(reasons, [...(names.get(reasons) ?? []), pod.metadata?.name ?? ""]);
   }
   const lines = [...names].map(([reasons, violating]) => {

@@ -2,7 +2,7 @@ import type { corev1 } from "@lenj/proto/k8s";
 import { type TestWrite, testWrite, type WriteFacts } from "../../testing/admission-write.js";
 import { MemoryReader } from "../../testing/memory-reader.js";
 import { podSecurity } from "./plugin.js";
-import { findViolations } from "./policy.js";
+import { findViolations, openPolicy } from "./policy.js";
 
 const hardened: corev1.Container["securityContext"] = {
   allowPrivilegeEscalation: false,
@@ -181,5 +181,48 @@ describe("PodSecurity", () => {
       'existing pods in namespace "ns" violate the new PodSecurity enforce level "baseline:latest"',
       "a (and 1 other pod): host namespaces",
     ]);
+  });
+});
+
+describe("PodSecurity, by its settings", () => {
+  const labels = { "pod-security.kubernetes.io/enforce": "baseline" };
+  const exemptions = { usernames: new Set<string>(), namespaces: new Set(["free"]), runtimeClasses: new Set(["safe"]) };
+  async function judged(facts: WriteFacts, release = "1.36"): Promise<TestWrite> {
+    const reader = new MemoryReader();
+    reader.put({ group: "", resource: "namespaces" }, { metadata: { name: "ns", labels } });
+    reader.put({ group: "", resource: "pods" }, {
+      metadata: { name: "p", namespace: "ns" },
+      spec: { runtimeClassName: "safe", hostPID: true },
+    } as never);
+    const write = testWrite({ namespace: "ns", ...facts });
+    await podSecurity({
+      reader,
+      emulation: { release, gates: {} },
+      podSecurity: { defaults: openPolicy, exemptions },
+      enabled: [],
+      disabled: [],
+      tolerationSeconds: { notReady: 1, unreachable: 1 },
+    }).validate?.(write);
+    return write;
+  }
+
+  it("knows only the rules of the emulated release", async () => {
+    const pod = (spec: object): WriteFacts => ({ of: "/pods", object: { spec } });
+    const probing = pod({ containers: [good({ livenessProbe: { tcpSocket: { host: "h", port: 1 } } })] });
+    await expect(judged(probing, "1.33")).resolves.toBeDefined();
+    await expect(judged(probing, "1.34")).rejects.toThrow("probe or lifecycle host");
+    const unmasked = pod({ hostUsers: false, containers: [withContext({ procMount: "Unmasked" })] });
+    await expect(judged(unmasked, "1.34")).rejects.toThrow("procMount");
+    await expect(judged(unmasked, "1.35")).resolves.toBeDefined();
+  });
+
+  it("warns that the labels of an exempt namespace have no effect", async () => {
+    const { warnings } = await judged({ of: "/namespaces", object: { metadata: { name: "free", labels } } });
+    expect(warnings).toEqual(['namespace "free" is exempt from Pod Security, and the policy (enforce=baseline:latest) will be ignored']);
+  });
+
+  it("does not warn of existing pods with an exempt RuntimeClass", async () => {
+    const { warnings } = await judged({ operation: "UPDATE", of: "/namespaces", old: {}, object: { metadata: { name: "ns", labels } } });
+    expect(warnings).toEqual([]);
   });
 });

@@ -1,12 +1,15 @@
 // What a namespace's labels ask of its pods, and whether a pod keeps to it. Pure.
 // Source: k8s.io/pod-security-admission api/helpers.go, policy/registry.go.
+
 import { type FieldError, FieldPath, invalid } from "@lenj/apimachinery";
+import { kubernetesRelease } from "@lenj/base";
 import { baselineRules } from "./baseline.js";
 import { restrictedRules } from "./restricted.js";
 import type { PodFacts, Rule } from "./rule.js";
 
 export const labelPrefix = "pod-security.kubernetes.io/";
 const levels = ["privileged", "baseline", "restricted"] as const;
+export const modes = ["enforce", "audit", "warn"] as const;
 
 export interface Standard {
   readonly level: (typeof levels)[number];
@@ -74,8 +77,8 @@ export interface Finding {
 }
 
 /** Undefined: the pod keeps to the standard. */
-export function findViolations(standard: Standard, pod: PodFacts): Finding | undefined {
-  const violations = rulesOf(standard).flatMap((rule) => rule.check(pod) ?? []);
+export function findViolations(standard: Standard, pod: PodFacts, release = kubernetesRelease): Finding | undefined {
+  const violations = rulesOf(standard, release).flatMap((rule) => rule.check(pod) ?? []);
   if (violations.length === 0) return undefined;
   return {
     reasons: violations.map(({ reason }) => reason).join(", "),
@@ -83,9 +86,10 @@ export function findViolations(standard: Standard, pod: PodFacts): Finding | und
   };
 }
 
-function rulesOf({ level, version }: Standard): readonly Rule[] {
+function rulesOf({ level, version }: Standard, release: string): readonly Rule[] {
   if (level === "privileged") return [];
-  const minor = version === "latest" ? Number.MAX_SAFE_INTEGER : Number(version.slice("v1.".length));
+  // A release does not know the rules of later ones.
+  const minor = Math.min(...[version, release].map((text) => Number(text.split(".")[1] ?? Number.POSITIVE_INFINITY)));
   const isCurrent = ({ from, until = Number.POSITIVE_INFINITY }: Rule): boolean => from <= minor && minor < until;
   const baseline = baselineRules.filter(isCurrent);
   if (level === "baseline") return baseline;
