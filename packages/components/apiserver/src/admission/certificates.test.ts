@@ -68,7 +68,15 @@ it("lets only a user who may attest for a signer write its ClusterTrustBundle", 
     of: "certificates.k8s.io/clustertrustbundles",
     object: { spec: { signerName, trustBundle: "a" } },
   });
-  await expect(validate(clusterTrustBundleAttest(allowing()), bundle("example.com/web"))).rejects.toThrow("not permitted to attest");
+  await expect(validate(clusterTrustBundleAttest(allowing()), bundle("example.com/web"))).rejects.toThrow(
+    "not permitted to attest for signerName",
+  );
+  const change = (metadata: object): Promise<void> => {
+    const { object: old = {}, of } = bundle("example.com/web");
+    return validate(clusterTrustBundleAttest(allowing()), { operation: "UPDATE", of, old, object: { ...old, metadata } });
+  };
+  await expect(change({ labels: { a: "b" } })).rejects.toThrow("not permitted");
+  await expect(change({ finalizers: ["a/b"] })).resolves.toBeUndefined();
   await expect(validate(clusterTrustBundleAttest(allowing("attest example.com/*")), bundle("example.com/web"))).resolves.toBeUndefined();
   await expect(validate(clusterTrustBundleAttest(allowing()), bundle(""))).resolves.toBeUndefined();
 });

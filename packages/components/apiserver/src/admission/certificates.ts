@@ -1,8 +1,10 @@
 // Who may approve and sign certificate requests, and what nobody may ask for: a right for each signer, besides the right to write.
 // Source: plugin/pkg/admission/certificates, pkg/certauthorization.
+
 import { decodeBase64, decodeUTF8 } from "@lenj/base/bytes";
 import type { certificatesv1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../auth/ports.js";
+import { changesOnlyCollectorFields } from "./collector-only.js";
 import type { AdmissionAttributes, AdmissionDependencies, AdmissionPlugin } from "./ports.js";
 import { forbid } from "./refusal.js";
 
@@ -44,10 +46,8 @@ export function clusterTrustBundleAttest(dependencies: AdmissionDependencies): A
     handles: (operation) => operation === "CREATE" || operation === "UPDATE",
     validate: (write) => {
       if (write.resource.group !== GROUP || write.resource.resource !== "clustertrustbundles") return undefined;
-      const [before, after] = [write.oldObject, write.object] as (certificatesv1.ClusterTrustBundle | undefined)[];
-      // The garbage collector changes only metadata, and has no permission for any signer.
-      const isSame = before?.spec.trustBundle === after?.spec.trustBundle;
-      return isSame || !(before ?? after)?.spec.signerName ? undefined : checkSigner(dependencies, write, "attest");
+      const { signerName } = (write.object as certificatesv1.ClusterTrustBundle).spec;
+      return !signerName || changesOnlyCollectorFields(write) ? undefined : checkSigner(dependencies, write, "attest");
     },
   };
 }
@@ -93,5 +93,8 @@ async function checkSigner(
     );
     if (result?.decision === "allow") return;
   }
-  throw forbid(write, `user not permitted to ${verb} requests with signerName ${JSON.stringify(signerName)}`);
+  throw forbid(
+    write,
+    `user not permitted to ${verb} ${verb === "attest" ? "for" : "requests with"} signerName ${JSON.stringify(signerName)}`,
+  );
 }

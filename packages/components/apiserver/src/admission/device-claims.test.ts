@@ -85,3 +85,10 @@ it("accepts selectors with cel.bind(), up to the cost limit", async () => {
   const all = (name: string): string => `device.attributes.all(${name}, `;
   await expect(choose(`${[..."abcd"].map(all).join("")}true))))`)).rejects.toThrow("too complex, exceeds cost limit");
 });
+
+it("needs no permission to bind before Kubernetes 1.36", async () => {
+  const emulation = { release: "1.35", gates: {} };
+  const plugin = deviceClaims({ reader, emulation, enabled: [], disabled: [], tolerationSeconds: { notReady: 300, unreachable: 300 } });
+  const binding = testWrite({ operation: "UPDATE", of: `${claims}/status`, object: { status: { allocation: {} } }, old: {} });
+  expect(await plugin.check?.(binding)).toEqual([]);
+});

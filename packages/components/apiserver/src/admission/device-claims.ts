@@ -3,7 +3,9 @@
 // D1. Access to devices that others use is asked for and given in namespaces alone that an administrator has marked for it.
 // D2. The right to write a claim's status is not enough: allocation and reservation are the scheduler's, each device's status its driver's.
 // Source: pkg/registry/resource/utils.go; upstream checks in the storage of claims and templates.
+
 import { type FieldError, FieldPath, forbidden, internal, semanticEqual } from "@lenj/apimachinery";
+import { isGateOn } from "@lenj/component-base/emulation";
 import type { resourcev1 } from "@lenj/proto/k8s";
 import type { AuthorizerAttributes, KubeObject } from "../auth/ports.js";
 import { forbidden as refusal } from "../request/forbidden.js";
@@ -17,7 +19,8 @@ const group = "resource.k8s.io";
 const label = "resource.kubernetes.io/admin-access";
 const nodeNameKey = "authentication.kubernetes.io/node-name";
 
-export function deviceClaims({ reader, authorizer }: AdmissionDependencies): AdmissionPlugin {
+export function deviceClaims({ reader, authorizer, emulation }: AdmissionDependencies): AdmissionPlugin {
+  const isGranular = emulation === undefined || isGateOn("DRAResourceClaimGranularStatusAuthorization", emulation);
   const checkNamespace = async (write: AdmissionAttributes, path: FieldPath): Promise<FieldError[]> => {
     const namespaces = { group: "", resource: "namespaces" };
     const namespace =
@@ -65,6 +68,7 @@ export function deviceClaims({ reader, authorizer }: AdmissionDependencies): Adm
       errors.push(
         ...(await checkNamespace(write, path.child("allocation", "devices", "results").index(given).child("adminAccess"))), // D1
       );
+    if (!isGranular) return errors;
     const verb = write.verbOfRequest ?? "update";
     if (!semanticEqual(status.allocation, old.allocation) || !semanticEqual(status.reservedFor, old.reservedFor)) {
       const why = await whyNot(write, [verb], { subresource: "binding", namespace: "", name: "" });

@@ -93,6 +93,8 @@ export function createAdmission(dependencies: AdmissionDependencies & AdmissionT
   for (const name of [...dependencies.enabled, ...dependencies.disabled]) {
     if (!names.has(name)) throw new Error(`Unknown admission plugin ${JSON.stringify(name)}: must be one of ${[...names].join(", ")}`);
   }
+  const both = dependencies.enabled.filter((name) => dependencies.disabled.includes(name));
+  if (both.length > 0) throw new Error(`[${both.join(" ")}] in enable-admission-plugins and disable-admission-plugins overlapped`);
   const plugins = known
     .filter(({ isActive = true }) => isActive)
     .filter(

@@ -150,7 +150,10 @@ const refused: [text: string, facts: WriteFacts][] = [
     'node "n1" can not create pods that reference persistentvolumeclaims',
     { of: "/pods", object: mirror({}, { volumes: [{ name: "v", persistentVolumeClaim: { claimName: "c" } }] }) },
   ],
-  ['node "n1" can not create pods that reference serviceaccounts', { of: "/pods", object: mirror({}, { volumes: [tokenVolume()] }) }],
+  [
+    'node "n1" can not create pods that reference serviceaccounts (via projected volumes)',
+    { of: "/pods", object: mirror({}, { volumes: [tokenVolume()] }) },
+  ],
   [
     'unexpected operation "UPDATE", node "n1" can only create and delete mirror pods',
     { operation: "UPDATE", of: "/pods", object: pod({}), old: pod({}) },

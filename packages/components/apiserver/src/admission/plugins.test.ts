@@ -463,6 +463,13 @@ describe("pods on their nodes", () => {
         object: sized(cpu),
       });
     await expect(resize({}, "2")).resolves.toBeUndefined();
+    await expect(resize({}, "2007m")).rejects.toThrow("requested: 2007,");
+    const heavy = sized("2");
+    Object.assign((heavy as corev1.Pod).spec ?? {}, { overhead: { cpu: "1" } });
+    const plugin = podResizeValidator(withNode({}, { allocatable: { cpu: "2" } }));
+    await expect(validate(plugin, { operation: "UPDATE", of: "/pods/resize", old: sized("1"), object: heavy })).rejects.toThrow(
+      "requested: 3000,",
+    );
     await expect(resize({}, "2500m")).rejects.toMatchObject({
       status: {
         message: `pods "p" is forbidden: node didn't have enough allocatable resources: cpu, requested: 2500, allocatable: 2000`,
@@ -520,6 +527,7 @@ describe("createAdmission()", () => {
     ]);
     expect(createAdmission(parts).plugins.map(({ name }) => name)).not.toContain("NodeRestriction");
     expect(() => createAdmission({ ...parts, enabled: ["Nonsense"] })).toThrow('Unknown admission plugin "Nonsense"');
+    expect(() => createAdmission({ ...parts, enabled: ["Priority"], disabled: ["Priority"] })).toThrow("overlapped");
     expect(() => createAdmission({ ...parts, enabled: ["EventRateLimit"] })).toThrow("needs a configuration");
   });
 });

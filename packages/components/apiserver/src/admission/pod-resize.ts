@@ -1,5 +1,5 @@
 // A pod that runs cannot grow beyond its node. Source: plugin/pkg/admission/podresize.
-import { parseAmounts, sumContainers } from "@lenj/api/quota";
+import { addAmounts, parseAmounts, sumContainers } from "@lenj/api/quota";
 import { newForbidden, StatusError, semanticEqual } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../auth/ports.js";
@@ -36,14 +36,11 @@ export function podResizeValidator({ reader }: AdmissionDependencies): Admission
 }
 
 function lackOf(pod: Pod, { status }: Node): string | undefined {
-  const wanted = sumContainers(pod, "requests");
+  const wanted = addAmounts(sumContainers(pod, "requests"), parseAmounts(pod.spec?.overhead));
   const there = parseAmounts(status?.allocatable);
   const lacks = (["cpu", "memory"] as const).flatMap((name) => {
     const scale = name === "cpu" ? 1_000 : 1;
-    const [requested, allocatable] = [wanted, there].map((amounts) => Math.ceil((amounts.get(name)?.toNumber() ?? 0) * scale)) as [
-      number,
-      number,
-    ];
+    const [requested = 0, allocatable = 0] = [wanted, there].map((amounts) => amounts.get(name)?.multiply(scale).value());
     return requested > allocatable ? [`${name}, requested: ${requested}, allocatable: ${allocatable}`] : [];
   });
   return lacks.length === 0 ? undefined : `node didn't have enough allocatable resources: ${lacks.join("; ")}`;

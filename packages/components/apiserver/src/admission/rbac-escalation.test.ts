@@ -76,7 +76,7 @@ describe("rights through roles and bindings", () => {
       `${lacking}{APIGroups:[""], Resources:["pods"], Verbs:["delete"]}`,
     ],
     ["another's role", [readPods], bindingTo("admin"), `${lacking}{APIGroups:["*"], Resources:["*"], Verbs:["*"]}`],
-    ["a role to come", [readPods], bindingTo("missing"), 'clusterroles.rbac.authorization.k8s.io "missing" not found'],
+    ["a role to come", [readPods], bindingTo("missing"), 'clusterrolebindings.rbac.authorization.k8s.io "missing" not found'],
     ["a role of a name, by making one", [may("escalate", "clusterroles", "r")], role([all]), lacking],
     ["parts that nobody knows yet", [readPods], aggregated, "must have cluster-admin privileges to use the aggregationRule"],
     [

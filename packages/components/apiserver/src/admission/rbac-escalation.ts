@@ -3,11 +3,13 @@
 // E1. Every write is judged by all that the object gives, whether it changes that or not: a label may make a role part of another.
 // E2. A binding to a role that does not exist gives what that role will hold one day: only who may bind it can make one.
 // Source: pkg/registry/rbac (policybased storage, escalation_check.go); upstream checks in the storage of the four kinds.
-import { newForbidden, newNotFound, semanticEqual } from "@lenj/apimachinery";
+
+import { newForbidden, newNotFound } from "@lenj/apimachinery";
 import type { rbacv1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../auth/ports.js";
 import { RBACAuthorizer } from "../auth/rbac/authorizer.js";
 import { goList, missingRights } from "../auth/rbac/coverage.js";
+import { changesOnlyCollectorFields } from "./collector-only.js";
 import type { AdmissionAttributes, AdmissionDependencies, AdmissionPlugin } from "./ports.js";
 
 type Role = KubeObject & rbacv1.ClusterRole;
@@ -61,7 +63,8 @@ export function rbacEscalation({ reader, authorizer }: AdmissionDependencies): A
     if (known !== undefined) return confirm(write, known);
     // The caches may not have it yet.
     const role = await reader.getFresh<Role>({ group, resource }, isLocal ? write.namespace : undefined, name, write.signal);
-    if (role === undefined) throw newNotFound({ group, resource }, name);
+    // Upstream names the resource of the request here, not that of the role.
+    if (role === undefined) throw newNotFound(write.resource, name);
     confirm(write, isAggregated(role) ? everything : (role.rules ?? []));
   };
 
@@ -69,9 +72,9 @@ export function rbacEscalation({ reader, authorizer }: AdmissionDependencies): A
     name: "RBACEscalation",
     handles: (operation) => operation === "CREATE" || operation === "UPDATE",
     validate: async (write) => {
-      const { user, resource, subresource, object, oldObject } = write;
+      const { user, resource, subresource } = write;
       if (resource.group !== group || subresource !== "" || user.groups.includes("system:masters")) return;
-      if (oldObject !== undefined && semanticEqual(lasting(object as KubeObject), lasting(oldObject))) return;
+      if (changesOnlyCollectorFields(write)) return;
       await (resource.resource === "roles" || resource.resource === "clusterroles" ? checkRole(write) : checkBinding(write));
     },
     close: () => rules.close(),
@@ -80,10 +83,4 @@ export function rbacEscalation({ reader, authorizer }: AdmissionDependencies): A
 
 function isAggregated(role: Role | undefined): boolean {
   return (role?.aggregationRule?.clusterRoleSelectors ?? []).length > 0;
-}
-
-/** An object without what the garbage collector changes to make it end. */
-function lasting({ apiVersion: _apiVersion, kind: _kind, metadata = {}, ...rest }: KubeObject): object {
-  const { ownerReferences: _owners, finalizers: _finalizers, managedFields: _fields, resourceVersion: _version, ...kept } = metadata;
-  return { ...rest, metadata: kept };
 }

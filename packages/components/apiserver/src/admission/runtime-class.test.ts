@@ -35,6 +35,17 @@ describe("RuntimeClass", () => {
     await expect(validate({ object })).resolves.toBeUndefined();
   });
 
+  it("merges a pod's own tolerations, where only an explicit Equal is covered", async () => {
+    reader.put(classes, { metadata: { name: "plain" }, handler: "h", scheduling: {} } as KubeObject);
+    const [wide, narrow] = [
+      { key: "a", value: "b" },
+      { key: "a", value: "b", effect: "NoSchedule" },
+    ];
+    const object = pod({ runtimeClassName: "plain", tolerations: [wide, wide, narrow] as corev1.Toleration[] });
+    await admit({ object });
+    expect(object.spec?.tolerations).toEqual([wide, narrow]);
+  });
+
   it("asks the store about a class that the cache does not know", async () => {
     reader.putStoredOnly(classes, { metadata: { name: "new" }, handler: "h" } as KubeObject);
     await expect(admit({ object: pod({ runtimeClassName: "new" }) })).resolves.toBeDefined();

@@ -66,5 +66,6 @@ function setScheduling(write: AdmissionAttributes, spec: corev1.PodSpec, { nodeS
       refuse(write, `conflict: runtimeClass.scheduling.nodeSelector[${key}] = ${value}; pod.spec.nodeSelector[${key}] = ${own}`);
   }
   if (Object.keys(nodeSelector).length > 0) spec.nodeSelector = { ...spec.nodeSelector, ...nodeSelector };
-  if (tolerations.length > 0) spec.tolerations = mergedTolerations([...(spec.tolerations ?? []), ...tolerations]);
+  const merged = mergedTolerations([...(spec.tolerations ?? []), ...tolerations]);
+  if (merged.length > 0) spec.tolerations = merged;
 }

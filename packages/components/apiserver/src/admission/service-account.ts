@@ -60,6 +60,7 @@ export function serviceAccount({ reader, clock, random }: AdmissionDependencies 
       if (spec.automountServiceAccountToken ?? account.automountServiceAccountToken ?? true) mountToken(spec, random);
       if ((spec.imagePullSecrets ?? []).length === 0 && (account.imagePullSecrets ?? []).length > 0)
         spec.imagePullSecrets = [...(account.imagePullSecrets ?? [])];
+      checkSecrets(pod, account, "whole");
     },
     // Others may have changed the pod since.
     validate: async ({ operation, resource, subresource, object, namespace, signal }) => {

@@ -26,5 +26,5 @@ export function covers(wide: corev1.Toleration, narrow: corev1.Toleration): bool
   )
     return false;
   if (wide.operator === "Exists") return true;
-  return (narrow.operator ?? "Equal") === "Equal" && (narrow.value ?? "") === (wide.value ?? "");
+  return (wide.operator || "Equal") === "Equal" && narrow.operator === "Equal" && (narrow.value ?? "") === (wide.value ?? "");
 }

@@ -1,7 +1,8 @@
 // Every start of a container asks the registry: who may not pull a private image cannot use the copy that lies on a node.
 // Source: plugin/pkg/admission/alwayspullimages.
+import { newPlainError } from "@lenj/apimachinery";
 import type { AdmissionAttributes, AdmissionPlugin } from "../ports.js";
-import { forbid } from "../refusal.js";
+import { aggregate, forbid } from "../refusal.js";
 import { containersOf, isMadeOrChanged, type Pod, podOf } from "./pod-write.js";
 
 /** The pod whose images have to be asked for: one that brings images which it did not have. */
@@ -29,9 +30,10 @@ export const alwaysPullImages: AdmissionPlugin = {
       ...(pod.spec?.volumes ?? []).flatMap(({ image }, i) =>
         image === undefined ? [] : [{ path: `spec.volumes[${i}].image.pullPolicy`, policy: image.pullPolicy }],
       ),
-    ].find(({ policy }) => policy !== "Always");
-    if (found === undefined) return;
-    const why = `${found.path}: Unsupported value: ${JSON.stringify(found.policy ?? "")}: supported values: "Always"`;
-    throw forbid(write, why);
+    ].filter(({ policy }) => policy !== "Always");
+    const refusals = found.map(
+      ({ path, policy = "" }) => forbid(write, `${path}: Unsupported value: "${policy}": supported values: "Always"`).message,
+    );
+    if (refusals.length > 0) throw newPlainError(aggregate(refusals));
   },
 };

@@ -1,13 +1,14 @@
 // Names that old configurations still have. Source: plugin/pkg/admission/{admit,deny}.
-import { newForbidden } from "@lenj/apimachinery";
+
 import type { AdmissionPlugin } from "../ports.js";
+import { forbid } from "../refusal.js";
 
 export const alwaysAdmit: AdmissionPlugin = { name: "AlwaysAdmit", handles: () => false };
 
 export const alwaysDeny: AdmissionPlugin = {
   name: "AlwaysDeny",
   handles: () => true,
-  validate: ({ resource, name }) => {
-    throw newForbidden(resource, name, "admission control is denying all modifications");
+  admit: (write) => {
+    throw forbid(write, "admission control is denying all modifications");
   },
 };

@@ -1,26 +1,34 @@
 // --allow-privileged=false. Upstream checks it in the validation of pods and their templates.
-import { FieldPath, forbidden } from "@lenj/apimachinery";
+import { type FieldError, FieldPath, forbidden } from "@lenj/apimachinery";
 import { templateAt, templatePathOf } from "../pod-templates.js";
-import type { AdmissionAttributes, AdmissionPlugin } from "../ports.js";
+import type { AdmissionPlugin } from "../ports.js";
 import { containersOf, isMadeOrChanged, type Pod } from "./pod-write.js";
 
-const privilegedIn = (pod: unknown, prefix = ""): string[] =>
-  containersOf((pod ?? {}) as Pod).flatMap(({ path, container }) => (container.securityContext?.privileged === true ? prefix + path : []));
+const podWrites: ReadonlySet<string> = new Set(["", "ephemeralcontainers", "resize"]);
 
-function privilegedPaths(write: AdmissionAttributes, object: unknown): string[] {
-  if (write.kind.group === "" && write.kind.kind === "Pod") return privilegedIn(object);
-  const path = templatePathOf(write);
-  return path === undefined ? [] : privilegedIn(templateAt(path, object), `${path}.`);
+function mistakesIn(pod: Pod, prefix: string): FieldError[] {
+  const containers = containersOf(pod);
+  const hasHostProcess = containers.some(
+    ({ container }) =>
+      (container.securityContext?.windowsOptions?.hostProcess ?? pod.spec?.securityContext?.windowsOptions?.hostProcess) === true,
+  );
+  return [
+    ...containers.flatMap(({ path, container }) =>
+      container.securityContext?.privileged === true
+        ? forbidden(FieldPath.of(prefix + path, "securityContext", "privileged"), "disallowed by cluster policy")
+        : [],
+    ),
+    ...(hasHostProcess ? [forbidden(FieldPath.of(`${prefix}spec`), "hostProcess containers are disallowed by cluster policy")] : []),
+  ];
 }
 
 export const denyPrivileged: AdmissionPlugin = {
   name: "DenyPrivileged",
   handles: isMadeOrChanged,
   check: async (write) => {
-    // An object from before the setting can still be updated and deleted.
-    const known = privilegedPaths(write, write.oldObject);
-    return privilegedPaths(write, write.object)
-      .filter((path) => !known.includes(path))
-      .map((path) => forbidden(FieldPath.of(path, "securityContext", "privileged"), "disallowed by cluster policy"));
+    if (write.kind.group === "" && write.kind.kind === "Pod")
+      return podWrites.has(write.subresource) ? mistakesIn(write.object as Pod, "") : [];
+    const path = templatePathOf(write);
+    return path === undefined ? [] : mistakesIn((templateAt(path, write.object) ?? {}) as Pod, `${path}.`);
   },
 };

@@ -7,6 +7,7 @@ import { type TestWrite, testWrite, type WriteFacts } from "../../testing/admiss
 import { MemoryReader } from "../../testing/memory-reader.js";
 import { parseAdmissionConfiguration } from "../configuration.js";
 import type { AdmissionPlugin } from "../ports.js";
+import { alwaysDeny } from "./always.js";
 import { alwaysPullImages } from "./always-pull-images.js";
 import { denyExternalIPs } from "./deny-external-ips.js";
 import { denyPrivileged } from "./deny-privileged.js";
@@ -112,8 +113,15 @@ describe("--allow-privileged=false", () => {
     expect(await fieldsOf({ of: "batch/cronjobs", object: cronJob })).toEqual([`spec.jobTemplate.spec.template.${field}`]);
   });
 
-  it("leaves alone what was stored before, and custom resources", async () => {
-    expect(await fieldsOf({ operation: "UPDATE", of: "batch/cronjobs", object: cronJob, old: cronJob })).toEqual([]);
+  it("refuses updates and Windows host processes", async () => {
+    expect(await fieldsOf({ operation: "UPDATE", of: "batch/cronjobs", object: cronJob, old: cronJob })).toHaveLength(1);
+    expect(
+      await fieldsOf({ of: "/pods", object: { ...pod({ securityContext: { windowsOptions: { hostProcess: true } } }), kind: "Pod" } }),
+    ).toEqual(["spec"]);
+  });
+
+  it("leaves alone a pod's status, and custom resources", async () => {
+    expect(await fieldsOf({ operation: "UPDATE", of: "/pods/status", object: { ...privileged, kind: "Pod" } })).toEqual([]);
     expect(await fieldsOf({ of: "example.com/cronjobs", object: cronJob })).toEqual([]);
   });
 });
@@ -267,4 +275,25 @@ describe("ImagePolicyWebhook", () => {
   ])("says %s", (message, imagePolicy) => {
     expect(() => rulesOf("ImagePolicyWebhook", { imagePolicy })).toThrow(new Error(message));
   });
+});
+
+describe("before webhooks are called", () => {
+  const write = (spec: object): TestWrite =>
+    testWrite({ of: "/pods", namespace: "ns", object: { metadata: { generateName: "p-" }, spec } });
+
+  test("PodNodeSelector applies the namespace's whitelist", async () => {
+    const plugin = podNodeSelector({ reader: readerOf(), nodeSelectors: { ns: "a=b" } });
+    await expect(plugin.admit?.(write({ nodeSelector: { a: "c" } }))).rejects.toThrow(
+      "pods is forbidden: pod node label selector labels conflict",
+    );
+  });
+
+  test("AlwaysDeny refuses", () => {
+    expect(() => alwaysDeny.admit?.(write({}))).toThrow('pods "p-" is forbidden');
+  });
+});
+
+test("AlwaysPullImages names every container whose policy a webhook has changed", () => {
+  const object = pod({ containers: [{ imagePullPolicy: "Never" }, { imagePullPolicy: "Never" }] });
+  expect(() => alwaysPullImages.validate?.(testWrite({ of: "/pods", object }))).toThrow(/containers\[0\].*containers\[1\]/);
 });

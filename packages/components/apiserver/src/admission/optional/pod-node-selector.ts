@@ -1,9 +1,8 @@
 // Pods of a namespace run on the nodes that its annotation, or the cluster's default, selects.
 // Source: plugin/pkg/admission/podnodeselector.
-import { isLabelValue, isQualifiedName } from "@lenj/apimachinery";
+import { isLabelValue, isQualifiedName, newForbidden } from "@lenj/apimachinery";
 import type { KubeObject } from "../../auth/ports.js";
 import type { AdmissionAttributes, AdmissionDependencies, AdmissionPlugin } from "../ports.js";
-import { forbid } from "../refusal.js";
 import { namespaceOf } from "./namespace-of.js";
 import { type Pod, podOf } from "./pod-write.js";
 import type { NodeSelectors } from "./rules.js";
@@ -27,15 +26,21 @@ export function readNodeSelectors(value: { readonly podNodeSelectorPluginConfig?
 
 export function podNodeSelector({ reader, nodeSelectors = {} }: Pick<AdmissionDependencies, "reader" | "nodeSelectors">): AdmissionPlugin {
   const refuse = (write: AdmissionAttributes, why: string): never => {
-    throw forbid(write, why);
+    throw newForbidden(write.resource, write.name, why);
   };
   const wantedBy = (namespace: KubeObject): Labels =>
     parseLabels(namespace.metadata?.annotations?.[annotation] ?? nodeSelectors["clusterDefaultNodeSelector"] ?? "");
-  const check = async (write: AdmissionAttributes, pod: Pod): Promise<Labels> => {
+  const check = async (write: AdmissionAttributes, pod: Pod, isMerging: boolean): Promise<Labels> => {
     const wanted = wantedBy(await namespaceOf(reader, write));
     const own = pod.spec?.nodeSelector ?? {};
     if (Object.entries(wanted).some(([key, value]) => own[key] !== undefined && own[key] !== value))
       refuse(write, "pod node label selector conflicts with its namespace node label selector");
+    const allowed = parseLabels(nodeSelectors[write.namespace] ?? "");
+    if (
+      Object.keys(allowed).length > 0 &&
+      Object.entries(isMerging ? { ...wanted, ...own } : own).some(([key, value]) => allowed[key] !== value)
+    )
+      refuse(write, "pod node label selector labels conflict with its namespace whitelist");
     return wanted;
   };
   return {
@@ -44,18 +49,12 @@ export function podNodeSelector({ reader, nodeSelectors = {} }: Pick<AdmissionDe
     admit: async (write) => {
       const pod = podOf(write);
       if (pod?.spec === undefined) return;
-      const selector = { ...(await check(write, pod)), ...pod.spec.nodeSelector };
+      const selector = { ...(await check(write, pod, true)), ...pod.spec.nodeSelector };
       if (Object.keys(selector).length > 0) pod.spec.nodeSelector = selector;
     },
     validate: async (write) => {
       const pod = podOf(write);
-      if (pod === undefined) return;
-      await check(write, pod);
-      const allowed = Object.entries(parseLabels(nodeSelectors[write.namespace] ?? ""));
-      const known = new Map(allowed);
-      const isAllowed = ([key, value]: readonly [string, string]): boolean => known.get(key) === value;
-      if (allowed.length > 0 && !Object.entries(pod.spec?.nodeSelector ?? {}).every(isAllowed))
-        refuse(write, "pod node label selector labels conflict with its namespace whitelist");
+      if (pod !== undefined) await check(write, pod, false);
     },
   };
 }

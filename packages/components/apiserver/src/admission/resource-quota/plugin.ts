@@ -11,6 +11,12 @@ import { checkCoverage } from "./coverage.js";
 import { QuotaLedger } from "./ledger.js";
 
 const resourceQuotas = { group: "", resource: "resourcequotas" };
+const uncounted: ReadonlySet<string> = new Set([
+  "/events",
+  "events.k8s.io/events",
+  "/bindings",
+  "authorization.k8s.io/localsubjectaccessreviews",
+]);
 
 export function resourceQuota({ reader, clock, changer, limitedResources = [] }: AdmissionDependencies & AdmissionTools): AdmissionPlugin {
   const ledger = new QuotaLedger(changer);
@@ -20,7 +26,7 @@ export function resourceQuota({ reader, clock, changer, limitedResources = [] }:
     validate: async (write) => {
       const { namespace, resource, subresource, operation, object, oldObject, dryRun } = write;
       const isNamespace = resource.group === "" && resource.resource === "namespaces";
-      if (namespace === "" || isNamespace || resource.resource === "events" || object === undefined) return;
+      if (namespace === "" || isNamespace || uncounted.has(`${resource.group}/${resource.resource}`) || object === undefined) return;
       const quotas = reader.list<ResourceQuota>(resourceQuotas, namespace);
       if (quotas.length === 0 && limitedResources.length === 0) return;
       const rules = quotaRulesOf(resource, (...what) => reader.list(...what));

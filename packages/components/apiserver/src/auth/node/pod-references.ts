@@ -21,6 +21,16 @@ export function visitReferences(pod: corev1.Pod, found: (resource: ReferencedRes
   add("resourceclaims", pod.status?.extendedResourceClaimStatus?.resourceClaimName);
 }
 
+const referencedBy: Readonly<Record<string, string>> = {
+  csi: "csidrivers (via CSI volumes)",
+  glusterfs: "endpoints (via glusterFS volumes)",
+  persistentVolumeClaim: "persistentvolumeclaims",
+  ephemeral: "persistentvolumeclaims (via ephemeral volumes)",
+  serviceAccountToken: "serviceaccounts (via projected volumes)",
+  clusterTrustBundle: "clustertrustbundles",
+  podCertificate: "podcertificates",
+};
+
 type Add = (resource: ReferencedResource, name: string | undefined) => void;
 
 function visitEnvironment(container: Pick<corev1.Container, "env" | "envFrom">, add: Add): void {
@@ -54,15 +64,14 @@ export function firstReferencedResource(pod: corev1.Pod): string | undefined {
   const seen = new Set<string>();
   visitReferences(pod, (resource) => seen.add(resource));
   if ((pod.spec?.resourceClaims ?? []).length > 0) seen.add("resourceclaims");
-  for (const source of (pod.spec?.volumes ?? []).flatMap((volume) => volume.projected?.sources ?? [])) {
-    if (source.serviceAccountToken !== undefined) seen.add("serviceaccounts");
-    if (source.clusterTrustBundle !== undefined) seen.add("clustertrustbundles");
-    if (source.podCertificate !== undefined) seen.add("podcertificates");
-  }
-  if ((pod.spec?.volumes ?? []).some((volume) => volume.csi !== undefined)) seen.add("csidrivers");
-  if ((pod.spec?.volumes ?? []).some((volume) => volume.glusterfs !== undefined)) seen.add("endpoints");
-  const order = ["serviceaccounts", "secrets", "configmaps", "resourceclaims", "persistentvolumeclaims"];
-  return order.find((resource) => seen.has(resource)) ?? [...seen][0];
+
+  const direct = ["serviceaccounts", "secrets", "configmaps", "resourceclaims"].find((resource) => seen.has(resource));
+  return (
+    direct ??
+    (pod.spec?.volumes ?? [])
+      .flatMap((volume) => [volume, ...(volume.projected?.sources ?? [])])
+      .flatMap((source) => Object.keys(source).flatMap((type) => referencedBy[type] ?? []))[0]
+  );
 }
 
 /** Secrets of a persistent volume that the node itself uses, as [namespace, name]. Source: pkg/api/v1/persistentvolume/util.go. */
