@@ -42,7 +42,10 @@ export class RBACAuthorizer implements Authorizer {
         metadata?.namespace === undefined
           ? `ClusterRoleBinding "${metadata?.name}"`
           : `RoleBinding "${metadata.name}/${metadata.namespace}"`;
-      return { decision: "allow", reason: `RBAC: allowed by ${by} of ${roleRef?.kind} "${roleRef?.name}" to ${describeSubject(subject)}` };
+      return {
+        decision: "allow",
+        reason: `RBAC: allowed by ${by} of ${roleRef?.kind} "${roleRef?.name}" to ${describeSubject(subject, metadata?.namespace)}`,
+      };
     }
     return { decision: "noOpinion", reason: missing.length === 0 ? "" : `RBAC: ${joinProblems(missing)}` };
   }
@@ -123,6 +126,8 @@ function notFound({ kind = "", name = "" }: Partial<rbacv1.RoleRef> = {}): strin
   return newNotFound({ group, resource: kind.toLowerCase() }, name).message;
 }
 
-function describeSubject(subject: rbacv1.Subject): string {
-  return subject.kind === "ServiceAccount" ? `ServiceAccount "${subject.name}/${subject.namespace}"` : `${subject.kind} "${subject.name}"`;
+function describeSubject(subject: rbacv1.Subject, bindingNamespace = ""): string {
+  return subject.kind === "ServiceAccount"
+    ? `ServiceAccount "${subject.name}/${subject.namespace || bindingNamespace}"`
+    : `${subject.kind} "${subject.name}"`;
 }

@@ -2,7 +2,8 @@
 //
 // P1. What a hook finds it extends by what is missing and takes nothing away, unless the object opted out of it.
 // Upstream: the rbac/bootstrap-roles post-start hook.
-import { isStatusError } from "@lenj/apimachinery";
+
+import { isStatusError, semanticEqual } from "@lenj/apimachinery";
 import type { rbacv1 } from "@lenj/proto/k8s";
 import type { GroupResource, KubeObject, ObjectReader, ObjectWriter, PostStartHook } from "../ports.js";
 import {
@@ -13,6 +14,7 @@ import {
   roleBindings,
   roles,
 } from "./bootstrap-policy/index.js";
+import { missingRights } from "./coverage.js";
 
 const rbacGroup = "rbac.authorization.k8s.io";
 const autoupdate = "rbac.authorization.kubernetes.io/autoupdate";
@@ -55,10 +57,6 @@ async function inBatches<T>(items: readonly T[], write: (item: T) => Promise<voi
   for (let at = 0; at < items.length; at += concurrentWritesMax) await Promise.all(items.slice(at, at + concurrentWritesMax).map(write));
 }
 
-/** The same before and after storage, which orders the fields and drops empty lists. */
-const keyOfRule = ({ verbs, apiGroups, resources, resourceNames, nonResourceURLs }: rbacv1.PolicyRule): string =>
-  JSON.stringify([verbs, apiGroups, resources, resourceNames, nonResourceURLs].map((list) => list ?? []));
-
 async function ensureRole(tools: Tools, resource: string, kind: string, role: BootstrapRole): Promise<void> {
   const object = {
     ...shell(kind, role),
@@ -66,13 +64,16 @@ async function ensureRole(tools: Tools, resource: string, kind: string, role: Bo
     ...(role.aggregationRule === undefined ? {} : { aggregationRule: role.aggregationRule }),
   } as rbacv1.ClusterRole;
   await ensure(tools, { group: rbacGroup, resource }, role.namespace, object as KubeObject, (found) => {
-    const present = (found as rbacv1.ClusterRole).rules ?? [];
-    const known = new Set(present.map(keyOfRule));
-    const missing = (object.rules ?? []).filter((rule) => !known.has(keyOfRule(rule)));
-    // An aggregated role's rules are its parts' business.
-    return missing.length === 0 || object.aggregationRule !== undefined
-      ? undefined
-      : ({ ...found, rules: [...present, ...missing] } as KubeObject);
+    const { rules: stored, aggregationRule, ...rest } = found as rbacv1.ClusterRole;
+    const rules = stored ?? [];
+    const missing = (object.rules ?? []).filter((rule) => missingRights(rules, [rule]).length > 0);
+    const selectors = aggregationRule?.clusterRoleSelectors ?? [];
+    const lost = object.aggregationRule?.clusterRoleSelectors?.filter((wanted) => !selectors.some((one) => semanticEqual(one, wanted)));
+    return {
+      ...rest,
+      rules: [...rules, ...missing],
+      ...(lost && { aggregationRule: { clusterRoleSelectors: [...selectors, ...lost] } }),
+    } as KubeObject;
   });
 }
 
@@ -83,7 +84,7 @@ async function ensureBinding(tools: Tools, resource: string, kind: string, bindi
     const key = (subject: rbacv1.Subject): string => [subject.kind, subject.name, subject.namespace].join("/");
     const known = new Set(present.map(key));
     const missing = (object.subjects ?? []).filter((subject) => !known.has(key(subject)));
-    return missing.length === 0 ? undefined : ({ ...found, subjects: [...present, ...missing] } as KubeObject);
+    return { ...found, subjects: [...present, ...missing] } as KubeObject;
   });
 }
 
@@ -108,14 +109,23 @@ async function ensure(
   resource: GroupResource,
   namespace: string | undefined,
   object: KubeObject,
-  extend?: (found: KubeObject) => KubeObject | undefined,
+  extend?: (found: KubeObject) => KubeObject,
 ): Promise<void> {
   const found = reader.get(resource, namespace, object.metadata?.name ?? "");
   try {
     if (found === undefined) await writer.create(resource, namespace, object);
-    else if (found.metadata?.annotations?.[autoupdate] !== "false") {
-      const extended = extend?.(found);
-      if (extended !== undefined) await writer.update(resource, namespace, extended);
+    else if (extend !== undefined && found.metadata?.annotations?.[autoupdate] !== "false") {
+      const [roleRef, wantedRef] = [found, object].map((one) => (one as rbacv1.RoleBinding).roleRef);
+      if (roleRef?.name !== wantedRef?.name || roleRef?.kind !== wantedRef?.kind) {
+        // A binding's role cannot be updated.
+        await writer.delete(resource, namespace, object.metadata?.name ?? "");
+        await writer.create(resource, namespace, object);
+        return;
+      }
+      const labels = { ...object.metadata?.labels, ...found.metadata?.labels };
+      const annotations = { ...object.metadata?.annotations, ...found.metadata?.annotations };
+      const extended = { ...extend(found), metadata: { ...found.metadata, labels, annotations } };
+      if (!semanticEqual(extended, found)) await writer.update(resource, namespace, extended);
     }
   } catch (error) {
     // Another api-server was faster.

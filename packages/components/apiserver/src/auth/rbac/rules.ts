@@ -10,7 +10,7 @@ export function allows(rule: rbacv1.PolicyRule, attributes: AuthorizerAttributes
   if (!has(rule.verbs, attributes.verb)) return false;
   if (!attributes.isResourceRequest)
     return (rule.nonResourceURLs ?? []).some(
-      (url) => url === "*" || url === attributes.path || (url.endsWith("*") && attributes.path.startsWith(url.slice(0, -1))),
+      (url) => url === "*" || url === attributes.path || (url.endsWith("*") && attributes.path.startsWith(url.replace(/\*+$/, ""))),
     );
   if (!has(rule.apiGroups, attributes.apiGroup)) return false;
   const resource = attributes.subresource === "" ? attributes.resource : `${attributes.resource}/${attributes.subresource}`;
