@@ -19,7 +19,7 @@ describe("certificateAuthenticator", () => {
   it.each([
     ["alice", ["dev"], ["dev", "system:authenticated"]],
     ["system:node:n1", ["system:nodes"], ["system:nodes", "system:authenticated"]],
-    ["system:serviceaccount:ns:sa", [], ["system:serviceaccounts", "system:serviceaccounts:ns", "system:authenticated"]],
+    ["system:serviceaccount:ns:sa", [], ["system:authenticated"]],
   ])("takes %s of %j from the subject", (commonName, organizations, groups) => {
     const result = certificateAuthenticator.authenticate(certificate(commonName, organizations) as never, signal);
     const extra = { "authentication.kubernetes.io/credential-id": [expect.stringMatching(/^X509SHA256=[0-9a-f]{64}$/)] };
@@ -174,7 +174,10 @@ describe("reviews", () => {
       audiences: ["api"],
     });
     expect(await review("authentication.k8s.io/tokenreviews", { token: "bad" })).toEqual({ user: {}, error: "invalid bearer token" });
-    expect(await review("authentication.k8s.io/tokenreviews", { token: "good", audiences: ["vault"] })).toEqual({ user: {} });
+    expect(await review("authentication.k8s.io/tokenreviews", { token: "good", audiences: ["vault"] })).toEqual({
+      user: {},
+      error: "invalid bearer token",
+    });
     await expect(review("authentication.k8s.io/tokenreviews", {})).rejects.toThrow("token is required for TokenReview in authentication");
   });
 

@@ -1,4 +1,5 @@
 // Authentication and authorization of the server, as one module.
+
 import { createHash } from "node:crypto";
 import { type Clock, equalJSON, type Logger, type Random } from "@lenj/base";
 import { type Emulation, isGateOn } from "@lenj/component-base/emulation";
@@ -13,6 +14,7 @@ import { readTarget } from "../drivers/outbound/webhook-target.js";
 import type { APIServerOptions } from "../options.js";
 import { bootstrapTokenAuthenticator } from "./authentication/bootstrap-tokens.js";
 import { frontProxyAuthenticator } from "./authentication/front-proxy.js";
+import { authenticatedGroups } from "./authentication/groups.js";
 import { createAuthorizer } from "./authorization/authorizers.js";
 import { oidcAuthenticator } from "./oidc/authenticator.js";
 import { compileClaims } from "./oidc/claims.js";
@@ -44,18 +46,12 @@ export const certificateAuthenticator: Authenticator = {
       user: {
         username: commonName,
         ...(uids.length > 0 && { uid: uids[0] }),
-        groups: [...withAccountGroups(commonName, organizations), "system:authenticated"],
+        groups: authenticatedGroups(commonName, organizations),
         extra: { "authentication.kubernetes.io/credential-id": [`X509SHA256=${createHash("sha256").update(raw).digest("hex")}`] },
       },
     };
   },
 };
-
-/** A certificate may speak for a service account; its namespace's group follows from the name. */
-function withAccountGroups(username: string, organizations: readonly string[]): readonly string[] {
-  const match = /^system:serviceaccount:([^:]+):[^:]+$/.exec(username);
-  return match === null ? organizations : [...new Set([...organizations, "system:serviceaccounts", `system:serviceaccounts:${match[1]}`])];
-}
 
 export interface AuthDependencies {
   readonly options: APIServerOptions;
@@ -192,7 +188,11 @@ export function parseStaticTokens(text: string, file: string): Authenticator {
     const match = /^([^,]+),([^,]+),([^,]*)(?:,(?:"([^"]*)"|([^,]*)).*)?$/.exec(line.trim());
     if (match === null) throw new Error(`Cannot read ${file}: each line must be token,user name,user uid[,"groups"]`);
     const groups = (match[4] ?? match[5] ?? "").split(",").filter((group) => group !== "");
-    users.set(match[1] as string, { username: match[2] as string, uid: match[3] as string, groups: [...groups, "system:authenticated"] });
+    users.set(match[1] as string, {
+      username: match[2] as string,
+      uid: match[3] as string,
+      groups: authenticatedGroups(match[2] as string, groups),
+    });
   }
   return {
     authenticate: ({ bearerToken }) => {

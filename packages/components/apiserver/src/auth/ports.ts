@@ -29,6 +29,8 @@ export interface Credentials {
   readonly clientCertificate?: ClientCertificate | undefined;
   /** From `Authorization: Bearer`, gRPC metadata, or the WebSocket bearer subprotocol. */
   readonly bearerToken?: string | undefined;
+  /** What a TokenReview wants the token to be for, instead of the API server's audiences. */
+  readonly audiences?: readonly string[];
   readonly headers: RequestHeaders;
 }
 

@@ -38,7 +38,7 @@ function groupsOf(
   if (expiration !== "" && !(Date.parse(expiration) > nowMs)) return undefined;
   if (read("usage-bootstrap-authentication") !== "true") return undefined;
   const extra = read("auth-extra-groups").split(",").filter(Boolean);
-  return extra.every((group) => groupPattern.test(group)) ? [...new Set([commonGroup, ...extra])] : undefined;
+  return extra.every((group) => groupPattern.test(group)) ? [...new Set([commonGroup, ...extra])].sort() : undefined;
 }
 
 /** How long it takes tells nothing about where they differ. */

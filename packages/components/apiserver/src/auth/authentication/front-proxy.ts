@@ -2,11 +2,13 @@
 //
 // FP1. Only who shows a certificate of the front proxies' own authority is believed; to everybody else the headers mean nothing.
 // Source: k8s.io/apiserver pkg/authentication/request/headerrequest/requestheader.go.
+
 import { X509Certificate } from "node:crypto";
 import type { Clock } from "@lenj/base";
 import { percentDecode } from "../../core/request-info.js";
 import type { Authenticator, ClientCertificate, RequestHeaders } from "../ports.js";
 import type { Authorities } from "./authorities.js";
+import { authenticatedGroups } from "./groups.js";
 
 export interface FrontProxyOptions {
   /** The current ones. */
@@ -34,7 +36,7 @@ export function frontProxyAuthenticator(options: FrontProxyOptions): Authenticat
         outcome: "authenticated",
         user: {
           username,
-          groups: [...new Set([...valuesOf(headers, options.groupHeaders), "system:authenticated"])],
+          groups: authenticatedGroups(username, valuesOf(headers, options.groupHeaders)),
           ...(uid !== undefined && { uid }),
           ...(Object.keys(extra).length > 0 && { extra }),
         },

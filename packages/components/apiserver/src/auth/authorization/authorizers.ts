@@ -17,7 +17,7 @@ import { RBACAuthorizer } from "../rbac/authorizer.js";
 import { accessWebhook } from "../webhooks/webhooks.js";
 import { abacAuthorizer } from "./abac.js";
 import { type AuthorizerEntry, parseAuthorizationConfiguration } from "./configuration.js";
-import { privilegedGroupAuthorizer, unionOf } from "./union.js";
+import { alwaysAllowAuthorizer, privilegedGroupAuthorizer, unionOf } from "./union.js";
 
 export interface AuthorizerTools {
   readonly reader: ObjectReader;
@@ -104,7 +104,7 @@ async function linksOf(
     if (webhook !== undefined) {
       const { version, kubeconfigFile } = webhook;
       links.push(accessWebhook({ ...tools, target: await readTarget(kubeconfigFile), version }, webhook));
-    } else if (type === "AlwaysAllow") links.push({ authorize: () => ({ decision: "allow", reason: "" }) });
+    } else if (type === "AlwaysAllow") links.push(alwaysAllowAuthorizer);
     else if (type === "AlwaysDeny") links.push({ authorize: () => ({ decision: "noOpinion", reason: "Everything is forbidden." }) });
     else if (type === "Node" || type === "RBAC" || builtin.has(type)) {
       const known = getOrInsert(builtin, type, () => (type === "Node" ? new NodeAuthorizer(reader) : new RBACAuthorizer(reader)));

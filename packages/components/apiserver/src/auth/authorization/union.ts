@@ -22,17 +22,7 @@ export function unionOf(links: () => readonly Authorizer[]): Authorizer {
       }
       return { decision: "noOpinion", reason: reasons.join("\n"), ...(problems.length > 0 && { problem: joinProblems(problems) }) };
     },
-    rulesFor: (user, namespace) => {
-      const rules = joinRules(links().flatMap((authorizer) => authorizer.rulesFor?.(user, namespace) ?? []));
-      // RBAC lists the rights of system:masters by its cluster-admin binding. They have them without it, too.
-      const isListed = rules.nonResourceRules.some(({ verbs, nonResourceURLs }) => verbs.includes("*") && nonResourceURLs?.includes("*"));
-      if (isListed || !user.groups.includes("system:masters")) return rules;
-      return {
-        resourceRules: [{ verbs: ["*"], apiGroups: ["*"], resources: ["*"] }],
-        nonResourceRules: [{ verbs: ["*"], nonResourceURLs: ["*"] }],
-        incomplete: false,
-      };
-    },
+    rulesFor: (user, namespace) => joinRules(links().flatMap((authorizer) => authorizer.rulesFor?.(user, namespace) ?? [])),
   };
 }
 
@@ -42,7 +32,16 @@ function joinRules(parts: readonly SubjectRules[]): SubjectRules {
   return {
     resourceRules: parts.flatMap(({ resourceRules }) => resourceRules),
     nonResourceRules: parts.flatMap(({ nonResourceRules }) => nonResourceRules),
-    incomplete: parts.length === 0 || parts.some(({ incomplete }) => incomplete),
+    incomplete: parts.some(({ incomplete }) => incomplete),
     ...(problems.length === 0 ? {} : { evaluationError: joinProblems(problems) }),
   };
 }
+
+export const alwaysAllowAuthorizer: Authorizer = {
+  authorize: () => ({ decision: "allow", reason: "" }),
+  rulesFor: () => ({
+    resourceRules: [{ verbs: ["*"], apiGroups: ["*"], resources: ["*"] }],
+    nonResourceRules: [{ verbs: ["*"], nonResourceURLs: ["*"] }],
+    incomplete: false,
+  }),
+};

@@ -1,4 +1,5 @@
 // Who the claims of a verified token make its bearer. Pure. Source: k8s.io/apiserver plugin/pkg/authenticator/token/oidc, pkg/authentication/cel.
+
 import {
   CelCompileError,
   compile,
@@ -12,6 +13,7 @@ import {
   structType,
   toData,
 } from "@lenj/apimachinery/cel";
+import { authenticatedGroups } from "../authentication/groups.js";
 import type { UserInfo } from "../ports.js";
 import type { ClaimOrExpression, JWTIssuer } from "./configuration.js";
 
@@ -69,7 +71,7 @@ export function compileClaims({
     };
     for (const { check, expression, message } of userRules)
       if (check(user) !== true) throw new Error(`oidc: validation expression '${expression}' failed: ${message ?? ""}`);
-    return { ...user, groups: [...user.groups, "system:authenticated"] };
+    return { ...user, groups: authenticatedGroups(name, user.groups) };
   };
 }
 

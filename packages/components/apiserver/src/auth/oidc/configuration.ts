@@ -106,7 +106,24 @@ function* problemsOf(settings: JWTIssuer, ownIssuers: readonly string[]): Genera
   if (/[?#@]/.test(url)) yield invalid("issuer.url", url, "URL must not contain a query, a fragment, a username or password");
   if ("egressSelectorType" in issuer && issuer.egressSelectorType)
     yield invalid("issuer.egressSelectorType", issuer.egressSelectorType, "Lenj has no egress selector; remove the field");
-  if (issuer.discoveryURL === url) yield invalid("issuer.discoveryURL", url, "discoveryURL must be different from URL");
+  const { discoveryURL = "" } = issuer;
+  if (discoveryURL.replace(/\/+$/, "") === url.replace(/\/+$/, ""))
+    yield invalid("issuer.discoveryURL", discoveryURL, "discoveryURL must be different from URL");
+  if (discoveryURL !== "" && !/^https:\/\/[^?#@]*$/.test(discoveryURL))
+    yield invalid("issuer.discoveryURL", discoveryURL, "URL scheme must be https, without a query, a fragment, a username or password");
+  if (issuer.certificateAuthority && !issuer.certificateAuthority.includes("-----BEGIN CERTIFICATE-----"))
+    yield invalid("issuer.certificateAuthority", "<omitted>", "data does not contain any valid RSA or ECDSA certificates");
+  if (audiences.includes("")) yield "issuer.audiences: Required value";
+  if (claimMappings.uid?.claim && claimMappings.uid.expression)
+    yield invalid("claimMappings.uid", "", "claim and expression can't both be set");
+  for (const [path, values] of Object.entries({
+    "issuer.audiences": audiences,
+    claimValidationRules: claimValidationRules.map(({ claim, expression }) => claim || expression),
+    userValidationRules: (settings.userValidationRules ?? []).map(({ expression }) => expression),
+    "claimMappings.extra": extra.map(({ key }) => key),
+  }))
+    for (const [i, value] of values.entries())
+      if (values.indexOf(value as string) < i) yield `${path}[${i}]: Duplicate value: ${JSON.stringify(value)}`;
   if (audienceMatchPolicy !== "MatchAny" && (audiences.length > 1 || audienceMatchPolicy !== ""))
     yield invalid("issuer.audienceMatchPolicy", audienceMatchPolicy, "audienceMatchPolicy must be MatchAny for multiple audiences");
   for (const [i, { claim, expression, message, requiredValue }] of claimValidationRules.entries()) {

@@ -197,3 +197,24 @@ jwt:
     expect(() => parseAuthenticationConfiguration(text)).toThrow(message);
   });
 });
+
+it("accepts a token up to a minute early, but not late", async () => {
+  const { ask, clock } = server([issuerOfFlags(flags, undefined)]);
+  const now = clock.wallMs() / 1_000;
+  const outcomeOf = async (times: object): Promise<string> => (await ask(await token(one, { sub: "a", tenant: "a", ...times }))).outcome;
+  expect(await Promise.all([{ nbf: now + 30 }, { nbf: now + 90 }, { exp: now - 1 }].map(outcomeOf))).toEqual([
+    "authenticated",
+    "invalid",
+    "invalid",
+  ]);
+});
+
+it.each([
+  [{ discoveryURL: `${url}/` }, "must be different"],
+  [{ discoveryURL: "http://id.example.com/x" }, "must be https"],
+  [{ certificateAuthority: "YmFzZTY0" }, "does not contain any valid"],
+  [{ audiences: ["a", "a"], audienceMatchPolicy: "MatchAny" }, 'audiences[1]: Duplicate value: "a"'],
+])("refuses an issuer with %j", (more, message) => {
+  const jwt = [{ issuer: { url, audiences: ["a"], ...more }, claimMappings: { username: { claim: "sub", prefix: "" } } }];
+  expect(() => parseAuthenticationConfiguration(JSON.stringify({ kind: "AuthenticationConfiguration", jwt }))).toThrow(message);
+});

@@ -17,6 +17,8 @@ export interface VerifierTools {
 }
 
 const refreshAtLeastMs = 10_000;
+/** For an issuer whose clock is ahead. A token's end has no such leeway. */
+const earlySecondsMax = 60;
 const allAlgorithms = ["RS256", "RS384", "RS512", "ES256", "ES384", "ES512", "PS256", "PS384", "PS512"];
 
 /** "" for what is no token. */
@@ -60,7 +62,9 @@ export class TokenVerifier {
       algorithms: [...algorithms],
       requiredClaims: ["exp"],
       currentDate: new Date(clock.wallMs()),
+      clockTolerance: earlySecondsMax,
     });
+    if ((payload.exp ?? 0) * 1_000 < clock.wallMs()) throw new Error("oidc: token is expired");
     return payload;
   }
 

@@ -1,9 +1,11 @@
 // Questions about identity and rights, answered and not stored: the reviews of authentication.k8s.io and authorization.k8s.io.
+
 import { formatTime, newBadRequest } from "@lenj/apimachinery";
 import type { Clock } from "@lenj/base";
 import type { authenticationv1, authorizationv1 } from "@lenj/proto/k8s";
 import { reviewedSelectors } from "../authorization/selectors.js";
 import type { Authenticator, Authorizer, AuthorizerAttributes, KubeObject, ReviewHandler, ReviewRequest, UserInfo } from "../ports.js";
+import { joinProblems } from "../problems.js";
 import type { ServiceAccountAuthenticator } from "../service-accounts/authenticator.js";
 import { checkAccessReview } from "./validation.js";
 
@@ -43,12 +45,14 @@ async function reviewToken(
   if (bearerToken === "") throw newBadRequest("token is required for TokenReview in authentication");
   const wanted = (spec?.audiences ?? []).length > 0 ? (spec?.audiences ?? []) : audiences;
   const account = await serviceAccounts.check(bearerToken, wanted, signal);
-  const result = account.outcome === "none" ? await authenticator.authenticate({ bearerToken, headers: new Map() }, signal) : account;
-  if (result.outcome !== "authenticated")
-    return { ...object, status: { user: {}, ...(result.outcome === "invalid" && { error: result.message }) } } as KubeObject;
+  const result =
+    account.outcome === "none" ? await authenticator.authenticate({ bearerToken, audiences: wanted, headers: new Map() }, signal) : account;
   // A token that names no audience is meant for this API, and for nobody else who asks.
-  const shared = (result.audiences ?? audiences).filter((audience) => wanted.includes(audience));
-  const status = shared.length === 0 ? { user: {} } : { authenticated: true, user: wireUser(result.user), audiences: shared };
+  const shared = result.outcome === "authenticated" ? wanted.filter((audience) => (result.audiences ?? audiences).includes(audience)) : [];
+  const status =
+    result.outcome === "authenticated" && shared.length > 0
+      ? { authenticated: true, user: wireUser(result.user), audiences: shared }
+      : { user: {}, error: joinProblems(["invalid bearer token", ...(result.outcome === "invalid" ? [result.message] : [])]) };
   return { ...object, status } as KubeObject;
 }
 

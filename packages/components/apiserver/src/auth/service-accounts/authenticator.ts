@@ -4,10 +4,12 @@
 // T2. A token kept in a secret is good while that secret holds exactly this token and the account exists with the same uid.
 // T3. Nothing is called gone on the word of the cache alone: a pod may be younger than what the cache has.
 // Source: pkg/serviceaccount (jwt.go, claims.go, legacy.go); KEP-1205, KEP-4193.
+
 import type { Clock } from "@lenj/base";
 import { verifyJWT } from "@lenj/component-base/jwt";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { AuthenticationResult, Authenticator, Credentials, KubeObject, ObjectReader, UserInfo } from "../ports.js";
+import { goList } from "../rbac/coverage.js";
 import type { Claims, TokenKeys, TokenSettings } from "./token-keys.js";
 
 type Secret = KubeObject & corev1.Secret;
@@ -44,7 +46,10 @@ export class ServiceAccountAuthenticator implements Authenticator {
     const claims = token === undefined ? undefined : (verifyJWT(this.keys.verifying, token) as Claims | undefined);
     if (token === undefined || claims === undefined) return { outcome: "none" };
     try {
-      if (claims.iss === legacyIssuer) return await this.#checkLegacy(token, claims, signal);
+      if (claims.iss === legacyIssuer) {
+        this.#checkAudiences({ aud: this.settings.audiences }, audiences);
+        return await this.#checkLegacy(token, claims, signal);
+      }
       if (!this.settings.issuers.includes(claims.iss ?? "")) return { outcome: "none" };
       const shared = this.#checkAudiences(claims, audiences);
       const staleSeconds = Math.floor(this.clock.wallMs() / 1_000) - (claims["kubernetes.io"]?.warnafter ?? Number.POSITIVE_INFINITY);
@@ -63,7 +68,7 @@ export class ServiceAccountAuthenticator implements Authenticator {
     const named = typeof aud === "string" ? [aud] : (aud ?? []);
     const shared = named.filter((audience) => audiences.includes(audience));
     if (shared.length > 0) return shared;
-    throw new InvalidToken(`token audiences ${JSON.stringify(named)} is invalid for the target audiences ${JSON.stringify(audiences)}`);
+    throw new InvalidToken(`token audiences ${goList(named)} is invalid for the target audiences ${goList(audiences)}`);
   }
 
   async #checkBound(claims: Claims, signal: AbortSignal): Promise<UserInfo> {

@@ -35,6 +35,7 @@ export function tokenRequestHandler(
     if (wantedUID && wantedUID !== accountUID) {
       const why = `the UID in the token request (${wantedUID}) does not match the UID of the service account (${accountUID})`;
       if (settings.checksUID !== false) throw newConflict({ group: "authentication.k8s.io", resource: "TokenRequest" }, name, why);
+      audit?.annotate("authentication.k8s.io/token-request-uid-mismatch", why);
       warnings?.add(`${why} but TokenRequestServiceAccountUIDValidation is not enabled. In the future, this will return a conflict error`);
     }
     const asked = request.spec?.expirationSeconds ?? defaultSeconds;

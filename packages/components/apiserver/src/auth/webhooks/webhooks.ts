@@ -6,6 +6,7 @@
 import type { Clock, Logger } from "@lenj/base";
 import type { authenticationv1, authorizationv1 } from "@lenj/proto/k8s";
 import type { WebhookCaller, WebhookTarget } from "../../core/webhook.js";
+import { authenticatedGroups } from "../authentication/groups.js";
 import { type MatchCondition, matches } from "../authorization/match-conditions.js";
 import { fieldRequirements, labelRequirements } from "../authorization/selectors.js";
 import type { AuthenticationResult, Authenticator, AuthorizationResult, Authorizer, AuthorizerAttributes } from "../ports.js";
@@ -33,11 +34,12 @@ export function tokenWebhook(
 ): Authenticator {
   const known = new ExpiringAnswers<AuthenticationResult>(webhook.clock, answersMax);
   return {
-    authenticate: async ({ bearerToken }, signal) => {
+    authenticate: async ({ bearerToken, audiences = options.audiences }, signal) => {
       if (bearerToken === undefined) return { outcome: "none" };
-      const before = known.get(bearerToken);
+      const spec = { token: bearerToken, audiences };
+      const key = JSON.stringify(spec);
+      const before = known.get(key);
       if (before !== undefined) return before;
-      const spec = { token: bearerToken, audiences: [...options.audiences] };
       const answer = await review<authenticationv1.TokenReviewStatus>(
         webhook,
         "authentication.k8s.io",
@@ -45,8 +47,8 @@ export function tokenWebhook(
         signal,
       );
       if ("problem" in answer) return { outcome: "none" };
-      const result = resultOf(answer.status, options.audiences);
-      known.set(bearerToken, result, options.ttlMs);
+      const result = resultOf(answer.status, audiences);
+      known.set(key, result, options.ttlMs);
       return result;
     },
   };
@@ -63,11 +65,11 @@ function resultOf(
     outcome: "authenticated",
     user: {
       username,
-      groups: [...new Set([...groups, "system:authenticated"])],
+      groups: authenticatedGroups(username, groups),
       ...(uid && { uid }),
       ...(extra && { extra: extra as unknown as Readonly<Record<string, readonly string[]>> }),
     },
-    ...(audiences !== undefined && { audiences }),
+    ...(audiences?.length && { audiences }),
   };
 }
 
