@@ -78,3 +78,25 @@ it.each([
   expect(writes[0]).toMatchObject({ status: { conditions: [{ type: "Available", status: "True" }] } });
   expect(aggregator.versions).toMatchObject([listed]);
 });
+
+it("finds a server unavailable as soon as its Service is gone", async () => {
+  const services = { group: "", resource: "services" };
+  await test.writer.create(
+    services,
+    "default",
+    { metadata: { name: "s" }, spec: { type: "ExternalName", externalName: "localhost" } } as object,
+    signal,
+  );
+  await register("a.test", "v1", 1, 1);
+  const relay: Partial<Relay> = { get: async () => ({ code: 200, text: JSON.stringify(onlyAggregated) }) };
+  const writes: unknown[] = [];
+  const writer = { update: async (...args: unknown[]) => writes.push(args[2]) } as never;
+  const tasks = new TaskGroup();
+  new Aggregator({ ...test, writer, relay: relay as Relay, logger: silentLogger, client: undefined, connectTimeoutMs: 0 }).start(tasks);
+  while (writes.length === 0) await new Promise(setImmediate);
+  await test.writer.delete(services, "default", "s", signal);
+  await test.caughtUp();
+  await new Promise(setImmediate);
+  await tasks.close();
+  expect(writes.at(-1)).toMatchObject({ status: { conditions: [{ status: "False", reason: "ServiceNotFound" }] } });
+});

@@ -9,7 +9,7 @@ import { formatTime, semanticEqual } from "@lenj/apimachinery";
 import { attempt, type Clock, type Logger, Notifier, startDeadline, type TaskGroup } from "@lenj/base";
 import { decodeBase64, decodeUTF8 } from "@lenj/base/bytes";
 import type { apiregistrationv1 } from "@lenj/proto/k8s";
-import type { ObjectReader, UserInfo } from "../auth/ports.js";
+import type { KubeObject, ObjectReader, UserInfo } from "../auth/ports.js";
 import { aggregatedType } from "../core/media-type.js";
 import type { DirectWriter } from "../handlers/direct-writer.js";
 import { forwardedHeaders, type Relay, type RelayTarget } from "../proxy/relay.js";
@@ -57,12 +57,23 @@ export class Aggregator {
   }
 
   start(tasks: TaskGroup): void {
-    const stop = this.#tools.reader.observe<APIService>(resource, (before, after) => this.#onChange(before, after));
+    const { reader } = this.#tools;
+    const onBackend = (before: KubeObject | undefined, after: KubeObject | undefined): void => {
+      const { namespace, name, labels } = (after ?? before)?.metadata ?? {};
+      const serviceName = labels?.["kubernetes.io/service-name"] ?? name;
+      for (const { spec } of this.#services.values())
+        if (spec?.service?.namespace === namespace && spec?.service?.name === serviceName) this.#changes.notify();
+    };
+    const stops = [
+      reader.observe<APIService>(resource, (before, after) => this.#onChange(before, after)),
+      reader.observe({ group: "", resource: "services" }, onBackend),
+      reader.observe({ group: "discovery.k8s.io", resource: "endpointslices" }, onBackend),
+    ];
     tasks.run("extension servers", async (signal) => {
       try {
         await this.#run(signal);
       } finally {
-        stop();
+        for (const stop of stops) stop();
       }
     });
   }
@@ -148,8 +159,10 @@ export class Aggregator {
     const get = async (path: string, accept = "application/json"): Promise<unknown> => {
       const target = this.#targetOf(service, path);
       const headers = { ...identityHeaders(aggregator), accept };
-      const { code, text } = await this.#tools.relay.get(target, { headers, signal: deadline.signal });
       const url = `https://${target.host}:${target.port}${path}`;
+      const { code, text } = await this.#tools.relay.get(target, { headers, signal: deadline.signal }).catch((cause: Error) => {
+        throw new Error(`failing or missing response from ${url}: Get "${url}": ${cause.message}`, { cause });
+      });
       if (code < 200 || code > 299) throw new Error(`failing or missing response from ${url}: bad status from ${url}: ${code}`);
       return attempt(() => JSON.parse(text));
     };
