@@ -50,5 +50,5 @@ function coversResource(rule: flowcontrolv1.ResourcePolicyRule, attributes: Auth
 }
 
 function coversPath(wanted: readonly string[] = [], path: string): boolean {
-  return wanted.some((url) => url === "*" || url === path || (url.endsWith("/*") && path.startsWith(url.slice(0, -1))));
+  return wanted.some((url) => url === "*" || url === path || path.startsWith(url.replace(/\/?\*?$/, "/")));
 }

@@ -1,7 +1,7 @@
 // Priority and fairness: FlowSchemas sort requests into priority levels, each with a share of all seats.
 //
-// FC1. Every request finds a level: what no schema is about, or whose level is missing, goes to one of last resort.
-// FC2. Long-running requests are sorted, too, but hold no seat.
+// FC1. Every request finds a level: a schema whose level is missing is skipped, and what no schema is about goes to one of last resort.
+// FC2. Watches are sorted, too, but hold no seat. Other long-running requests pass unsorted.
 // FC3. The level of a lab's `throttle` fault admits nothing. No spec can say that, because a level without seats admits one request.
 // Source: k8s.io/apiserver pkg/util/flowcontrol/apf_controller.go.
 import type { Clock } from "@lenj/base";
@@ -28,6 +28,8 @@ export interface FairFlowControlOptions {
 
 const group = "flowcontrol.apiserver.k8s.io";
 const lastResort = "catch-all";
+
+const levelOf = ({ spec }: FlowSchema): string => spec?.priorityLevelConfiguration?.name ?? "";
 
 export function fairFlowControl(options: FairFlowControlOptions): FlowControl {
   const { reader, seatsMax } = options;
@@ -69,9 +71,9 @@ export function fairFlowControl(options: FairFlowControlOptions): FlowControl {
   return {
     admit: (record, signal) => {
       const attributes = record.attributesFor(record.actor);
-      const schema = schemas.find((candidate) => matchesSchema(candidate, attributes));
-      const named = schema?.spec?.priorityLevelConfiguration?.name ?? "";
-      const name = configurations.has(named) ? named : lastResort;
+      if (record.isLongRunning && attributes.verb !== "watch") return { headers: {}, release: () => {} };
+      const schema = schemas.find((candidate) => configurations.has(levelOf(candidate)) && matchesSchema(candidate, attributes));
+      const name = schema === undefined ? lastResort : levelOf(schema);
       const headers = {
         ...(schema?.metadata?.uid && { "x-kubernetes-pf-flowschema-uid": schema.metadata.uid }),
         ...(configurations.get(name)?.metadata?.uid && {

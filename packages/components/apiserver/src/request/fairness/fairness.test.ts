@@ -115,6 +115,20 @@ describe("fairFlowControl()", () => {
     expect(() => control.admit(request("bob"), signal)).toThrow("Too many requests");
   });
 
+  it("skips a schema whose level is missing, matches paths below a rule's, and does not sort streams", async () => {
+    const reader = new MemoryReader();
+    const control = fairFlowControl({ reader, clock: new ManualClock(), seatsMax: 4, waitMsMax: 1 });
+    const rules = [
+      { subjects: [{ kind: "User", user: { name: "*" } }], nonResourceRules: [{ verbs: ["*"], nonResourceURLs: ["/healthz"] }] },
+    ];
+    reader.put({ group, resource: "prioritylevelconfigurations" }, { ...uid("b"), spec: { type: "Exempt" } } as KubeObject);
+    for (const name of ["a", "b"])
+      reader.put({ group, resource: "flowschemas" }, { ...uid(name), spec: { priorityLevelConfiguration: { name }, rules } } as KubeObject);
+    const record = request("bob", { isResourceRequest: false, path: "/healthz/etcd" });
+    expect((await control.admit(record, signal)).headers).toHaveProperty("x-kubernetes-pf-flowschema-uid", "uid of b");
+    expect((await control.admit({ ...record, isLongRunning: true } as RequestRecord, signal)).headers).toEqual({});
+  });
+
   it("sorts by precedence and gives each level its share of the seats", async () => {
     const reader = new MemoryReader();
     const metrics = new Registry();
