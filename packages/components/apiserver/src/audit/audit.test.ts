@@ -26,6 +26,18 @@ const body = { metadata: { name: "a" }, data: { a: "b" } };
 const path = "/api/v1/namespaces/ns/configmaps";
 
 describe("the audit log", () => {
+  it("has the addresses that proxies name, and the start of a long user agent", async () => {
+    const headers = { "x-forwarded-for": "192.0.2.1, nonsense, 192.0.2.2", "x-real-ip": "192.0.2.1", "user-agent": "a".repeat(1_025) };
+    await audited("[{ level: Metadata }]").request("GET", path, { headers });
+    expect(events[0]).toMatchObject({ sourceIPs: ["192.0.2.1", "192.0.2.2", "127.0.0.1"], userAgent: `${"a".repeat(1_024)}...TRUNCATED` });
+  });
+
+  it("checks the paths and groups of its policy", () => {
+    for (const rule of ["nonResourceURLs: [healthz]", "nonResourceURLs: ['/a/*/b']", "resources: [{ group: Apps }]"])
+      expect(() => audited(`[{ level: None, ${rule} }]`)).toThrow("Invalid value");
+    expect(() => audited("[{ level: None, nonResourceURLs: ['/a*'], resources: [] }]")).not.toThrow();
+  });
+
   it("has an event for each stage, with objects where the policy wants them", async () => {
     const front = audited("[{ level: RequestResponse, resources: [{ resources: [configmaps] }] }, { level: Metadata }]");
     await front.request("POST", `${path}?dryRun=All`, { body, headers: { "user-agent": "kubectl/1" } });

@@ -5,7 +5,7 @@
 // Source: k8s.io/apiserver pkg/endpoints/filters/audit.go, pkg/audit/request.go.
 import { cloneJSON, formatMicroTime, isStatusError, type KubernetesObject, type Status } from "@lenj/apimachinery";
 import { parseExactJSON, stringifyExactJSON } from "@lenj/apimachinery/schema";
-import type { Clock } from "@lenj/base";
+import { type Clock, parseIP } from "@lenj/base";
 import type { UserInfo } from "../auth/ports.js";
 import type { RequestRecord } from "../request/record.js";
 import { type AuditNotes, unaudited } from "./notes.js";
@@ -93,9 +93,15 @@ class Trail implements AuditTrail {
     const copy = parseExactJSON(stringifyExactJSON(object as object)) as {
       metadata?: Record<string, unknown>;
       items?: { metadata?: Record<string, unknown> }[];
+      rows?: { object?: { metadata?: Record<string, unknown> } }[];
     };
     if (this.detail.omitManagedFields)
-      for (const { metadata } of [copy, ...(Array.isArray(copy.items) ? copy.items : [])]) delete metadata?.["managedFields"];
+      for (const { metadata } of [
+        copy,
+        ...(Array.isArray(copy.items) ? copy.items : []),
+        ...(Array.isArray(copy.rows) ? copy.rows.map((row) => row?.object ?? {}) : []),
+      ])
+        delete metadata?.["managedFields"];
     return copy;
   }
 
@@ -116,8 +122,8 @@ class Trail implements AuditTrail {
       user: userOf(record.user),
       ...(impersonation !== undefined && { impersonatedUser: userOf(impersonation.user) }),
       ...(impersonation?.constraint && { authenticationMetadata: { impersonationConstraint: impersonation.constraint } }),
-      sourceIPs: [arrival.remoteAddress],
-      ...(arrival.userAgent !== "" && { userAgent: arrival.userAgent }),
+      sourceIPs: sourceIPsOf(arrival),
+      ...(arrival.userAgent !== "" && { userAgent: arrival.userAgent.replace(/^(.{1024}).+/, "$1...TRUNCATED") }),
       ...(arrival.info.isResourceRequest && { objectRef: this.#objectRef() }),
       ...(stage !== "RequestReceived" && { responseStatus: statusOf(code, problem) }),
       ...(this.#requestObject !== undefined && { requestObject: this.#requestObject }),
@@ -151,4 +157,16 @@ function statusOf(code: number | undefined, problem: Status | undefined): object
   if (problem === undefined) return { metadata: {}, code: code ?? 200 };
   const { status, message, reason, details } = problem;
   return { metadata: {}, status, message, reason, ...(details !== undefined && { details }), code: code ?? problem.code };
+}
+
+/** What proxies say of the client, and last the peer's own address. */
+function sourceIPsOf({ credentials: { headers }, remoteAddress }: RequestRecord["arrival"]): string[] {
+  const addressesIn = (name: string): string[] =>
+    (headers.get(name)?.[0] ?? "")
+      .split(",")
+      .map((part) => part.trim())
+      .filter((part) => parseIP(part) !== undefined);
+  const forwarded = addressesIn("x-forwarded-for");
+  const claimed = [...forwarded, ...addressesIn("x-real-ip").filter((address) => !forwarded.includes(address))];
+  return claimed.at(-1) === remoteAddress ? claimed : [...claimed, remoteAddress];
 }

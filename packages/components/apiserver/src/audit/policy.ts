@@ -1,5 +1,6 @@
 // Which requests are written down, and how much of them. Pure.
 // Source: k8s.io/apiserver pkg/audit/policy, pkg/apis/audit/validation.
+import { isDNS1123Subdomain } from "@lenj/apimachinery";
 import { parseYAML } from "@lenj/apimachinery/yaml";
 import type { AuthorizerAttributes } from "../auth/ports.js";
 
@@ -92,10 +93,16 @@ export function parseAuditPolicy(text: string): AuditPolicy {
     if (!levels.includes(rule.level))
       throw new Error(`${at}.level: Unsupported value: ${JSON.stringify(rule.level ?? "")}: supported values: ${known}`);
     checkStages(rule.omitStages, `${at}.omitStages`);
-    if ((rule.nonResourceURLs ?? []).length > 0 && (rule.resources !== undefined || rule.namespaces !== undefined))
+    const badURL = rule.nonResourceURLs?.find((url) => !/^(\/[^*]*\*?|\*)$/.test(url));
+    if (badURL !== undefined)
+      throw new Error(
+        `${at}.nonResourceURLs: Invalid value: ${JSON.stringify(badURL)}: must begin with '/', and may have '*' only at its end`,
+      );
+    if (rule.nonResourceURLs?.length && (rule.resources?.length || rule.namespaces?.length))
       throw new Error(`${at}.nonResourceURLs: Invalid value: rules cannot apply to both regular resources and non-resource URLs`);
     for (const { group = "", resources = [], resourceNames = [] } of rule.resources ?? []) {
-      if (group.includes("/")) throw new Error(`${at}.resources.group: Invalid value: ${JSON.stringify(group)}: a group has no version`);
+      if (group !== "" && group !== "*" && isDNS1123Subdomain(group).length > 0)
+        throw new Error(`${at}.resources.group: Invalid value: ${JSON.stringify(group)}: must be a DNS subdomain: a group has no version`);
       if (resourceNames.length > 0 && resources.length === 0)
         throw new Error(`${at}.resources.resourceNames: Invalid value: using resourceNames requires at least one resource`);
     }

@@ -46,7 +46,12 @@ export function parseEncryptionConfiguration(text: string, services: KeyServices
     const at = `resources[${position}]`;
     const names = rule.resources ?? [];
     if (names.length === 0) throw new Error(`${at}.resources: Required value: at least one resources[${position}].resources is required`);
-    for (const name of names) checkName(name, `${at}.resources`);
+    for (const [i, name] of names.entries())
+      checkName(
+        name,
+        names.filter((_, j) => j !== i),
+        `${at}.resources`,
+      );
     const providers = (rule.providers ?? []).flatMap((provider, index) =>
       readProvider(provider, `${at}.providers[${index}]`, { services, serviceNames }),
     );
@@ -62,7 +67,7 @@ export function matchesResource(
   return names.some((name) => name === "*.*" || name === `*.${group}` || name === (group === "" ? resource : `${resource}.${group}`));
 }
 
-function checkName(name: string, at: string): void {
+function checkName(name: string, others: readonly string[], at: string): void {
   const refuse = (why: string): never => {
     throw new Error(`${at}: Invalid value: ${JSON.stringify(name)}: ${why}`);
   };
@@ -71,6 +76,12 @@ function checkName(name: string, at: string): void {
   if (name.endsWith(".events.k8s.io"))
     refuse("'*.events.k8s.io' objects are stored using the 'events' API group in etcd. Use 'events' instead in the config file");
   if (name.endsWith(".*") && name !== "*.*") refuse("encrypting the same resource across groups is not supported");
+  if (name.endsWith(".extensions")) refuse("'extensions' group has been removed and cannot be used for encryption");
+  if (["apiserveripinfo", "serviceipallocations", "servicenodeportallocations"].includes(name))
+    refuse("resources which do not have REST API/s cannot be encrypted");
+  if (others.includes(name)) refuse("the same resource cannot be specified multiple times");
+  if (others.includes("*.*") || others.includes(`*.${name.split(".").slice(1).join(".")}`))
+    refuse("using overlapping resources such as 'secrets' and '*.' in the same resource list is not allowed as they will be masked");
 }
 
 function readProvider(
