@@ -88,9 +88,8 @@ export class SchedulerMetrics {
       registers,
       help: "Number of pending pods, by the queue type.",
       collect() {
-        const { inFlight, active, ...others } = queue.counts();
-        // A pod that is being decided on still waits for its node.
-        for (const [place, count] of Object.entries({ ...others, active: active + inFlight })) this.set({ queue: place }, count);
+        const { inFlight: _, ...queues } = queue.counts();
+        for (const [place, count] of Object.entries(queues)) this.set({ queue: place }, count);
       },
     });
     new Gauge({

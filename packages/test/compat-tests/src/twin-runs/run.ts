@@ -46,7 +46,6 @@ export async function runAgainstUpstream(options: RunOptions): Promise<boolean> 
         onFinding: (finding) => (differences++, print(formatFinding(finding))),
       });
       for (const kind of unrepeated) print(`not repeated: ${kind}\n`);
-      for (const failure of failures) print(`failed: ${failure}\n`);
       print(`# ${mode}, seed ${options.seed}: ${scenarios.length} scenarios, ${agreed} identical, ${accepted} with listed differences, `);
       print(`${failures.length} failed to run; ${differences} kinds of difference, and ${unrepeated.length} that did not repeat\n\n`);
       hasAgreed &&= differences + failures.length === 0;

@@ -42,7 +42,7 @@ export interface TwinResult {
   readonly failures: string[];
 }
 
-const playsPerProgress = 500;
+const progressLines = 20;
 /** Upstream orders some messages by chance, and a race in Lenj shows only now and then. */
 const replayCount = 4;
 
@@ -57,12 +57,17 @@ export async function inLanes<T>(items: Iterable<T>, lanes: number, work: (item:
 export async function runTwins(scenarios: readonly Scenario[], options: TwinOptions): Promise<TwinResult> {
   const result: TwinResult = { agreed: 0, accepted: 0, unrepeated: [], failures: [] };
   const playBoth = (scenario: Scenario): Promise<Observations | undefined> =>
-    options.playBoth(scenario).catch((error: unknown) => void result.failures.push(`${scenario.name}: ${messageOf(error)}`));
+    options.playBoth(scenario).catch((error: unknown) => {
+      result.failures.push(`${scenario.name}: ${messageOf(error)}`);
+      options.onProgress(`failed: ${result.failures.at(-1)}`);
+      return undefined;
+    });
   const examples = new Map<string, Omit<Finding, "count">[]>();
   let played = 0;
   await inLanes(scenarios, options.lanes, async (scenario) => {
     const both = await playBoth(scenario);
-    if (++played % playsPerProgress === 0) options.onProgress(`${played} of ${scenarios.length} scenarios played`);
+    if (++played % Math.ceil(scenarios.length / progressLines) === 0)
+      options.onProgress(`${played} of ${scenarios.length} scenarios played`);
     if (both === undefined) return;
     const differences = compare(scenario, both.upstream, both.lenj);
     if (differences.length === 0) {
@@ -107,14 +112,15 @@ export async function runTwins(scenarios: readonly Scenario[], options: TwinOpti
 const upTo = (scenario: Scenario, { step }: Difference): Scenario => ({ ...scenario, operations: scenario.operations.slice(0, step + 1) });
 
 type Replay = (scenario: Scenario, number?: number) => Promise<Observations | undefined>;
-type Outcome = "repeated" | "upstream varies" | "Lenj then agreed";
+type Outcome = "repeated" | "upstream varies" | "Lenj then agreed" | "a replay failed";
 
 /** A difference counts if upstream gives the same value in every further play, and Lenj another one in any. */
 async function confirm({ scenario, difference }: Omit<Finding, "count">, replay: Replay): Promise<Outcome> {
-  const isUnchanged = (side: Observation | undefined): boolean =>
-    side !== undefined && equalJSON(valueAt(side, difference), difference.upstream);
-  if (!isUnchanged((await replay(scenario))?.upstream)) return "upstream varies";
+  const isUnchanged = (side: Observation): boolean => equalJSON(valueAt(side, difference), difference.upstream);
+  const first = await replay(scenario);
+  if (first !== undefined && !isUnchanged(first.upstream)) return "upstream varies";
   const plays = await Promise.all(Array.from({ length: replayCount }, (_, number) => replay(scenario, number)));
-  if (!plays.every((both) => isUnchanged(both?.upstream))) return "upstream varies";
-  return plays.every((both) => isUnchanged(both?.lenj)) ? "Lenj then agreed" : "repeated";
+  if (!plays.every((both) => both !== undefined)) return "a replay failed";
+  if (!plays.every(({ upstream }) => isUnchanged(upstream))) return "upstream varies";
+  return plays.every(({ lenj }) => isUnchanged(lenj)) ? "Lenj then agreed" : "repeated";
 }
