@@ -87,6 +87,11 @@ describeNeeding(["root", "ip", "nft", "busybox"], "runtime on a node of namespac
       config: { Entrypoint: ["app"] },
     });
     await registry.add({
+      name: "library/volume:latest",
+      layers: [busyboxLayer(), [{ header: { name: "db/data/seed" } }]],
+      config: { Volumes: { "/db/data": {} } },
+    });
+    await registry.add({
       name: "library/deep:latest",
       layers: [
         [...busyboxLayer(), { header: { name: "data/hidden" } }, { header: { name: "current", type: "symlink", linkname: "/data" } }],
@@ -114,7 +119,7 @@ describeNeeding(["root", "ip", "nft", "busybox"], "runtime on a node of namespac
       launcher,
       logger: silentLogger,
     });
-    for (const name of ["busybox", "no-interpreter", "deep"]) await images.pull(name, undefined, new AbortController().signal);
+    for (const name of ["busybox", "no-interpreter", "volume", "deep"]) await images.pull(name, undefined, new AbortController().signal);
     launcher.close();
     await registry.close();
     await node.startRuntime();
@@ -206,11 +211,49 @@ describeNeeding(["root", "ip", "nft", "busybox"], "runtime on a node of namespac
     expect(await status(containers[0]?.id ?? "")).toMatchObject({ exitCode: 128, reason: "StartError", startedAt: 0n });
   }, 30_000);
 
-  it("names the image's entrypoint, not the first argument, when it cannot be executed", async () => {
-    await expect(start(await run(), [], { image: { image: "no-interpreter" }, args: ["--verbose"] })).rejects.toMatchObject({
-      details:
-        "unable to start container process: exec /usr/bin/app: no such file or directory (the file exists, but its interpreter or dynamic loader is not in the image)",
-    });
+  it("takes an executable that is found, but which the kernel refuses, for a process that failed", async () => {
+    const [sandbox, image] = [await run(), { image: "no-interpreter" }];
+    const id = await start(sandbox, [], { image, args: ["--verbose"] });
+    expect(await status(id)).toMatchObject({ exitCode: 255, reason: "Error", image: { image: "docker.io/library/no-interpreter:latest" } });
+    expect(textOf(await logOf(id))).toMatch(/^exec \/usr\/bin\/app: no such file or directory/);
+    const running = await start(sandbox, ["sleep", "1000"]);
+    await exec(running, ["sh", "-c", "echo true > /bin/text; chmod +x /bin/text"]);
+    const { exitCode, stderr } = await exec(running, ["text"]);
+    expect([exitCode, Buffer.from(stderr).toString()]).toEqual([255, "exec /bin/text: exec format error\n"]);
+  }, 30_000);
+
+  it("shows an image's volume, not the pod's, where the pod mounts its parent", async () => {
+    const hostPath = join(node.directory, "parent");
+    mkdirSync(join(hostPath, "data"), { recursive: true });
+    const mounts = [{ containerPath: "/db", hostPath }];
+    const id = await start(await run(), ["sh", "-c", "touch /db/data/new; ls /db/data"], { image: { image: "volume" }, mounts });
+    await exited(id);
+    expect([textOf(await logOf(id)), readdirSync(join(hostPath, "data"))]).toEqual(["new\nseed", []]);
+  }, 30_000);
+
+  it("sends the stop signal once", async () => {
+    const containerId = await start(await run(), ["sh", "-c", "trap 'echo term' TERM; echo up; while :; do sleep 0.1; done"]);
+    const stop = (timeout: bigint) => call(client.runtime, client.runtime.stopContainer, { containerId, timeout });
+    await eventually("the trap", async () => (await logOf(containerId)).includes("up"));
+    const first = stop(20n);
+    await eventually("the signal", async () => (await logOf(containerId)).includes("term"));
+    await Promise.all([first, stop(1n)]);
+    expect(textOf(await logOf(containerId))).toBe("up\nterm");
+  }, 30_000);
+
+  it("fails the start for a variable with a NUL, and the creation for a target that has exited", async () => {
+    const sandbox = await run();
+    await expect(start(sandbox, ["true"], { envs: [{ key: "A", value: Buffer.from("\0") }] })).rejects.toThrow("contains nul byte");
+    const filter = { id: "", state: undefined, podSandboxId: sandbox.id, labelSelector: {} };
+    const list = async () => (await call(client.runtime, client.runtime.listContainers, { filter })).containers;
+    const namespaceOptions = { pid: NamespaceMode.TARGET, targetId: (await list())[0]?.id };
+    await expect(start(sandbox, ["true"], { linux: { securityContext: { namespaceOptions } } })).rejects.toThrow(
+      "in state CONTAINER_EXITED",
+    );
+    expect(await list()).toHaveLength(1);
+  }, 30_000);
+
+  it("names the command, not the first argument, when it is not found", async () => {
     await expect(start(await run(), ["absent"], { args: ["--verbose"] })).rejects.toMatchObject({
       details: 'unable to start container process: exec: "absent": executable file not found in $PATH',
     });

@@ -29,7 +29,8 @@ interface GroupEntry {
 
 /**
  * Resolves "user", "uid", "user:group", "uid:gid". A number needs no entry; a name does.
- * `groups` are the ones that /etc/group lists the user in. Throws RangeError, in containerd's words, for unknown names.
+ * `groups` are the ones that /etc/group lists the user in, except one of the user's own name.
+ * Throws RangeError, in containerd's words, for unknown names.
  */
 export function resolveUser(text: string, files: AccountFiles): Account {
   const [named = "", groupText] = text.split(":");
@@ -38,40 +39,41 @@ export function resolveUser(text: string, files: AccountFiles): Account {
   const accounts = parsePasswd(files.passwd);
   const groups = parseGroup(files.group);
   const isNumber = /^\d+$/.test(userText);
-  const entry =
-    accounts.find((account) => account.name === userText) ??
-    (isNumber ? accounts.find((account) => account.uid === Number(userText)) : undefined);
+  const entry = accounts.find((account) => (isNumber ? account.uid === Number(userText) : account.name === userText));
   if (entry === undefined && !isNumber) throw new RangeError("no users found");
   const uid = entry?.uid ?? Number(userText);
   const gid = groupText === undefined || groupText === "" ? (entry?.gid ?? 0) : resolveGroup(groupText, groups);
-  const memberships = entry === undefined ? [] : groups.filter((group) => group.members.includes(entry.name)).map((group) => group.gid);
+  const memberships =
+    entry === undefined
+      ? []
+      : groups.filter(({ name, members }) => name !== entry.name && members.includes(entry.name)).map((group) => group.gid);
   return { uid, gid, groups: memberships, home: entry?.home || "/" };
 }
 
 function resolveGroup(text: string, groups: readonly GroupEntry[]): number {
+  if (/^\d+$/.test(text)) return Number(text);
   const entry = groups.find((group) => group.name === text);
   if (entry !== undefined) return entry.gid;
-  if (/^\d+$/.test(text)) return Number(text);
   throw new RangeError("no groups found");
 }
 
 function parsePasswd(text: string): PasswdEntry[] {
-  return rows(text, 7)
-    .map(([name = "", , uid, gid, , home = ""]) => ({ name, uid: Number(uid), gid: Number(gid), home }))
+  return rows(text)
+    .map(([name = "", , uid, gid = "", , home = ""]) => ({ name, uid: Number(uid), gid: Number(gid), home }))
     .filter((entry) => Number.isInteger(entry.uid));
 }
 
 function parseGroup(text: string): GroupEntry[] {
-  return rows(text, 3).map(([name = "", , gid, members = ""]) => ({
+  return rows(text).map(([name = "", , gid, members = ""]) => ({
     name,
     gid: Number(gid),
     members: members.split(",").filter((member) => member !== ""),
   }));
 }
 
-function rows(text: string, fieldsMin: number): string[][] {
+function rows(text: string): string[][] {
   return text
     .split("\n")
     .map((line) => line.trim().split(":"))
-    .filter((fields) => fields.length >= fieldsMin && !fields[0]?.startsWith("#"));
+    .filter((fields) => fields.length >= 3 && !fields[0]?.startsWith("#"));
 }

@@ -76,3 +76,8 @@ it.each([
   [1, 3],
   [259, 65_536],
 ])("takes device %i:%i apart again", (major, minor) => expect(decodeDevice(encodeDevice(major, minor))).toEqual({ major, minor }));
+
+it("mounts the pod's files and shared memory over volumes at /etc and /dev", () => {
+  const steps = planMounts(inputs({ requested: [mount("/etc"), mount("/dev")] }));
+  expect(targets(steps.filter(({ type }) => type === "bind"))).toEqual(["/etc", "/dev", "/etc/hosts", "/dev/shm"]);
+});

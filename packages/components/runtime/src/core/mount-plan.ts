@@ -42,7 +42,7 @@ export interface MountInputs {
   readonly sandboxFiles: readonly { readonly containerPath: string; readonly source: string; readonly readonly?: boolean }[];
   /** Directories that links of the image lead to on the way to a mount, and that it may lack. */
   readonly linkedDirectories?: readonly string[];
-  /** What the image calls its volumes, where the root is read-only. */
+  /** What the image calls its volumes. Each shows the image's own files, even inside one of the pod's volumes. */
   readonly writablePaths?: readonly string[];
   /** The pod's /dev/shm on the node. */
   readonly sharedMemory: string;
@@ -82,17 +82,20 @@ export function planMounts(inputs: MountInputs): MountStep[] {
   const writable = (inputs.writablePaths ?? []).map(cleanPath).filter((path) => path !== "/" && !overridden.has(path));
   const steps: MountStep[] = [
     ...(inputs.linkedDirectories ?? []).map((target) => ({ type: "directory", target }) as const),
-    ...writable.sort().map((target) => ({ type: "writable", target }) as const),
     ...planKernelMounts(inputs, overridden),
     ...planDeviceMounts(inputs, overridden),
   ];
-  for (const file of inputs.sandboxFiles) {
-    if (!overridden.has(file.containerPath))
-      steps.push(bindStep({ readonly: false, ...file, isDirectory: false, recursiveReadonly: false, propagation: "private" }));
-  }
+  const shared = [
+    ...inputs.sandboxFiles.map((file) => ({ ...file, isDirectory: false })),
+    { containerPath: "/dev/shm", source: inputs.sharedMemory, isDirectory: true },
+  ].filter(({ containerPath }) => !overridden.has(containerPath));
+  const mounts = [
+    ...shared.map((mount) => bindStep({ readonly: false, ...mount, recursiveReadonly: false, propagation: "private" })),
+    ...writable.map((target) => ({ type: "writable", target }) as const),
+    ...inputs.requested.map(bindStep),
+  ];
   // Parents before what lies in them, else in the order given.
-  const ordered = [...inputs.requested].sort((a, b) => depthOf(a.containerPath) - depthOf(b.containerPath));
-  steps.push(...ordered.map(bindStep));
+  steps.push(...mounts.sort((a, b) => depthOf(a.target) - depthOf(b.target)));
   if (!inputs.privileged) {
     for (const target of inputs.maskedPaths) steps.push({ type: "mask", target });
     for (const target of inputs.readonlyPaths) steps.push({ type: "readonlyPath", target });
@@ -213,16 +216,6 @@ function planDeviceMounts(inputs: MountInputs, overridden: ReadonlySet<string>):
       flags: MS_NOSUID | MS_NODEV | MS_NOEXEC,
       data: "",
       optional: true,
-    });
-  if (!overridden.has("/dev/shm"))
-    steps.push({
-      type: "bind",
-      source: inputs.sharedMemory,
-      target: "/dev/shm",
-      isDirectory: true,
-      readonly: false,
-      recursiveReadonly: false,
-      propagation: "private",
     });
   return steps;
 }

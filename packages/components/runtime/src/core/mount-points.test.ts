@@ -26,6 +26,6 @@ it("names what lies on the root itself, and nothing within another mount", () =>
   });
   expect(planMountPoints(steps).map(({ containerPath, isDirectory }) => containerPath + (isDirectory ? "/" : ""))).toEqual([
     ...["/proc/", "/sys/", "/dev/"],
-    ...["/etc/hosts", "/data/", "/database/"],
+    ...["/data/", "/database/", "/etc/hosts"],
   ]);
 });

@@ -61,7 +61,7 @@ describe("command and arguments", () => {
 
 describe("environment", () => {
   it("is the image's under the container's, with PATH, HOME and HOSTNAME", () => {
-    const { env } = plan({ envs: [{ key: "B", value: Buffer.from("own") }] as never }, { Cmd: ["sh"], Env: ["A=1", "B=image", "EMPTY"] });
+    const { env } = plan({ envs: [{ key: "B", value: Buffer.from("own") }] as never }, { Cmd: ["sh"], Env: ["A=1", "B=image", "EMPTY="] });
     expect(env).toEqual([
       "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
       "HOSTNAME=pod",
@@ -171,4 +171,15 @@ describe("signals", () => {
     expect(signalFromCRI("SIGRTMINPLUS3")).toBe(37);
     expect([9, 34, 37, 63, 64].map(signalToCRI)).toEqual(["SIGKILL", "SIGRTMIN", "SIGRTMINPLUS3", "SIGRTMAXMINUS1", "SIGRTMAX"]);
   });
+});
+
+it("reads an image's oddities as containerd and runc do", () => {
+  const { argv, env } = plan({}, { Entrypoint: [""], Cmd: ["sh"], Env: ["HOME=", "HOSTNAME", "TERM=dumb"] });
+  expect([argv, env.slice(1)]).toEqual([["sh"], ["HOME=/root", "TERM=dumb"]]);
+  expect(planExecProcess({ ...plan({}), env }, ["sh"], true).env.slice(1)).toEqual(["HOME=/root", "TERM=xterm"]);
+});
+
+it("takes a short entry of passwd, and gives no membership in the group of the user's own name", () => {
+  const files = { passwd: "5:x:9:9\nweb:x:5:6\n", group: "web:x:6:web\nwww:x:82:web\n7:x:8:\n" };
+  expect(resolveUser("5:7", files)).toEqual({ uid: 5, gid: 7, groups: [82], home: "/" });
 });

@@ -86,12 +86,14 @@ export function planProcess(inputs: ProcessInputs): ProcessSpec {
 /** The same identity and privileges for another command, as exec wants it. */
 export function planExecProcess(container: ProcessSpec, argv: readonly string[], terminal: boolean): ProcessSpec {
   if (argv.length === 0 || argv[0] === "") throw new RuntimeError("INVALID_ARGUMENT", "exec command is empty");
-  const env = terminal && !container.env.some((entry) => entry.startsWith("TERM=")) ? [...container.env, "TERM=xterm"] : container.env;
+  const env = terminal ? [...container.env.filter((entry) => !entry.startsWith("TERM=")), "TERM=xterm"] : container.env;
   return { ...container, argv, env, executables: planExecutables(argv[0] as string, env, container.workingDirectory) };
 }
 
 function planArguments(config: ContainerConfig, image: ImageConfig): string[] {
-  const entrypoint = config.command.length > 0 ? config.command : (image.Entrypoint ?? []);
+  // `ENTRYPOINT [""]` removes the entrypoint of a base image.
+  const own = image.Entrypoint?.join(" ") ? image.Entrypoint : [];
+  const entrypoint = config.command.length > 0 ? config.command : own;
   // The image's Cmd belongs to its Entrypoint: a command or arguments of the pod replace it.
   const rest = config.args.length > 0 || config.command.length > 0 ? config.args : (image.Cmd ?? []);
   const argv = [...entrypoint, ...rest];
@@ -140,13 +142,11 @@ function planEnvironment(inputs: ProcessInputs, account: Account): string[] {
   if (inputs.hostname !== "") env.set("HOSTNAME", inputs.hostname);
   for (const entry of image.Env ?? []) {
     const equals = entry.indexOf("=");
-    env.set(equals < 0 ? entry : entry.slice(0, equals), equals < 0 ? "" : entry.slice(equals + 1));
+    if (equals < 0) env.delete(entry);
+    else env.set(entry.slice(0, equals), entry.slice(equals + 1));
   }
   for (const { key, value } of config.envs) env.set(key, decodeLossless(value));
-  if (!env.has("HOME")) env.set("HOME", account.home);
-  const [invalid] = [...env].find(([, value]) => value.includes("\0")) ?? [];
-  if (invalid !== undefined)
-    throw new RuntimeError("UNKNOWN", `invalid environment variable ${JSON.stringify(invalid)}: value contains nul byte (\\x00)`);
+  if (!env.get("HOME")) env.set("HOME", account.home);
   return [...env].map(([name, value]) => `${name}=${value}`);
 }
 

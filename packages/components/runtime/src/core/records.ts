@@ -35,6 +35,8 @@ export interface ContainerRecord {
   readonly config: ContainerConfig;
   /** ID of its image: the digest of the image's configuration. */
   readonly imageID: string;
+  /** The first tag of its image, or the ID when there is none. It need not be the name that was asked for. */
+  readonly imageName?: string;
   /** A repository digest of its image, or the ID when there is none. */
   readonly imageRef: string;
   readonly createdAt: Nanoseconds;

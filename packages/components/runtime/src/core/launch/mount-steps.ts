@@ -76,7 +76,7 @@ export type MountStep =
       readonly gid: number;
     }
   | { readonly type: "directory"; readonly target: string }
-  /** A part of the root that stays writable when the root does not. */
+  /** A part of the root that stays writable when the root does not, and in sight when another mount covers its parent. */
   | { readonly type: "writable"; readonly target: string }
   | { readonly type: "symlink"; readonly target: string; readonly to: string }
   | { readonly type: "remountReadonly"; readonly target: string; readonly flags: number }
@@ -169,8 +169,15 @@ export function emitPivotRoot(program: Program, rootfs: string): void {
 
 export function emitMountSteps(program: Program, steps: readonly MountStep[], sources: ReadonlyMap<MountStep, Variable>): void {
   const directories = new Directories(program);
+  const opened = new Map(sources);
+  // These belong to the root itself, so they come before anything covers it.
+  for (const { type, target } of steps) if (type === "directory") directories.emitMake(target);
+  for (const step of steps.filter(({ type }) => type === "writable")) {
+    directories.emitMake(step.target);
+    opened.set(step, emitOpenTree(program, step.target));
+  }
   for (const step of steps) {
-    emitStep(program, step, sources, directories);
+    emitStep(program, step, opened, directories);
     directories.onMounted(step);
   }
 }
@@ -208,12 +215,12 @@ function emitStep(program: Program, step: MountStep, sources: ReadonlyMap<MountS
       program.call("fchmodat", [AT_FDCWD, target, step.mode & 0o7777], { note: step.target });
       break;
     case "directory":
-      directories.emitMake(step.target);
       break;
-    case "writable":
-      directories.emitMake(step.target);
-      program.call("mount", [target, target, 0, MS_BIND, 0], { note: `${step.target} writable` });
+    case "writable": {
+      const plain = { isDirectory: true, readonly: false, recursiveReadonly: false, propagation: "private" } as const;
+      emitBind(program, { ...plain, type: "bind", source: step.target, target: step.target }, sources.get(step) as Variable, directories);
       break;
+    }
     case "symlink":
       program.call("symlinkat", [program.text(step.to), AT_FDCWD, target], { onError: "ignore" });
       break;

@@ -20,9 +20,13 @@ import {
   SECCOMP_MODE_FILTER,
   SIGKILL,
 } from "@lenj/syscalls";
+import { RuntimeError } from "../errors.js";
 import { emitCloseOnExec } from "./reports.js";
 
-const enoexec = 8n;
+const eacces = 13n;
+const mayExecute = 1;
+/** Begins the report of a failed execve whose file was found, and is followed by its path. */
+export const execOfFound = "execve found ";
 
 /** Bit n is the capability with number n. */
 export interface CapabilitySets {
@@ -75,15 +79,22 @@ export function emitProcess(program: Program, spec: ProcessSpec, diesWithParent:
   if (spec.noNewPrivileges) emitSeccomp(program, spec.seccompFilter);
   emitCloseOnExec(program, 3);
   const argv = program.textArray(spec.argv);
+  const invalid = spec.env.find((entry) => entry.includes("\0"))?.split("=")[0];
+  if (invalid !== undefined)
+    throw new RuntimeError("UNKNOWN", `invalid environment variable ${JSON.stringify(invalid)}: contains nul byte (\\x00)`);
   const env = program.words([...spec.env.map((entry) => program.bytes(encodeLossless(`${entry}\0`))), 0]);
-  for (const [position, executable] of spec.executables.entries()) {
-    const isLast = position === spec.executables.length - 1;
-    const next = program.label();
-    program.call("execve", [program.text(executable), argv, env], { note: executable, ...(isLast ? {} : { onError: next }) });
+  for (const executable of spec.executables) {
+    const [path, failed, next] = [program.text(executable), program.label(), program.label()];
+    program.call("execve", [path, argv, env], { onError: failed });
+    program.place(failed);
+    program.jumpIfEqual(program.lastError, -eacces, next);
+    // The kernel reports a missing interpreter like a missing executable. The search ends at a file that exists: fail again, to report it.
+    program.call("faccessat", [AT_FDCWD, path, mayExecute], { onError: next });
+    program.call("execve", [path, argv, env], { note: `found ${executable}` });
     program.place(next);
-    // The file exists, but cannot be executed on this host.
-    if (!isLast && program.failure !== undefined) program.jumpIfEqual(program.lastError, -enoexec, program.failure);
   }
+  const last = spec.executables.at(-1) ?? "";
+  program.call("execve", [program.text(last), argv, env], { note: last });
 }
 
 function emitIdentity(program: Program, spec: ProcessSpec): void {

@@ -12,7 +12,7 @@ get_thread_area gettid gettimeofday getuid getxattr getxattrat inotify_add_watch
 io_pgetevents ioprio_get ioprio_set io_setup io_submit kill landlock_add_rule landlock_create_ruleset landlock_restrict_self lchown lgetxattr link linkat listen listmount
 listxattr listxattrat llistxattr lremovexattr lseek lsetxattr lstat madvise map_shadow_stack membarrier memfd_create memfd_secret mincore mkdir mkdirat mknod mknodat mlock mlock2
 mlockall mmap mprotect mq_getsetattr mq_notify mq_open mq_timedreceive mq_timedsend mq_unlink mremap mseal msgctl msgget msgrcv msgsnd msync munlock munlockall munmap
-name_to_handle_at nanosleep newfstatat open openat openat2 pause pidfd_getfd pidfd_open pidfd_send_signal pipe pipe2 pkey_alloc pkey_free pkey_mprotect poll ppoll prctl pread64
+name_to_handle_at nanosleep newfstatat open openat openat2 pause pidfd_open pidfd_send_signal pipe pipe2 pkey_alloc pkey_free pkey_mprotect poll ppoll prctl pread64
 preadv preadv2 prlimit64 process_mrelease pselect6 pwrite64 pwritev pwritev2 read readahead readlink readlinkat readv recvfrom recvmmsg recvmsg remap_file_pages removexattr
 removexattrat rename renameat renameat2 restart_syscall rmdir rseq rt_sigaction rt_sigpending rt_sigprocmask rt_sigqueueinfo rt_sigreturn rt_sigsuspend rt_sigtimedwait
 rt_tgsigqueueinfo sched_getaffinity sched_getattr sched_getparam sched_get_priority_max sched_get_priority_min sched_getscheduler sched_rr_get_interval sched_setaffinity
@@ -20,7 +20,7 @@ sched_setattr sched_setparam sched_setscheduler sched_yield seccomp select semct
 setitimer setpgid setpriority setregid setresgid setresuid setreuid setrlimit set_robust_list setsid setsockopt set_thread_area set_tid_address setuid setxattr setxattrat shmat
 shmctl shmdt shmget shutdown sigaltstack signalfd signalfd4 socketpair splice stat statfs statmount statx symlink symlinkat sync sync_file_range syncfs sysinfo tee tgkill time
 timer_create timer_delete timerfd_create timerfd_gettime timerfd_settime timer_getoverrun timer_gettime timer_settime times tkill truncate umask uname unlink unlinkat utime
-utimensat utimes vfork vmsplice wait4 waitid write writev`;
+utimensat utimes vfork vmsplice wait4 waitid write writev lsm_get_self_attr lsm_list_modules lsm_set_self_attr uretprobe`;
 
 const byArchitecture = { x64: "arch_prctl modify_ldt", arm64: "" } as const;
 
@@ -43,7 +43,12 @@ const byCapability: Readonly<Record<string, string>> = {
 };
 
 const cloneNamespaceFlags = 0x7e020000;
-const vsockFamily = 40;
+/** All but AF_ALG (38) and AF_VSOCK (40). */
+const socketFamilies = [
+  ["SCMP_CMP_LT", 38],
+  ["SCMP_CMP_EQ", 39],
+  ["SCMP_CMP_GT", 40],
+] as const;
 const personalities = [0x0, 0x0008, 0x20000, 0x20008, 0xffffffff];
 const enosys = 38;
 
@@ -55,7 +60,7 @@ export function runtimeDefaultProfile(architecture: "x64" | "arm64", capabilitie
       (value): SeccompRule => ({ names: ["personality"], action: "SCMP_ACT_ALLOW", args: [{ index: 0, value, op: "SCMP_CMP_EQ" }] }),
     ),
     // Virtual machine sockets are not bound to a network namespace.
-    { names: ["socket"], action: "SCMP_ACT_ALLOW", args: [{ index: 0, value: vsockFamily, op: "SCMP_CMP_NE" }] },
+    ...socketFamilies.map(([op, value]): SeccompRule => ({ names: ["socket"], action: "SCMP_ACT_ALLOW", args: [{ index: 0, value, op }] })),
     allow(always),
     // The kernel is new enough (5.8) that tracing own children is no way around the filter.
     allow("process_vm_readv process_vm_writev ptrace"),

@@ -96,7 +96,7 @@ export function describeLaunch(
   const ownsIPC = sandbox.config.linux?.securityContext?.namespaceOptions?.ipc !== NamespaceMode.NODE;
   const requested = config.mounts.map((mount) => observeMount(environment, mount, overlays, users !== undefined));
   const sandboxFiles = provideSandboxFiles(environment.sandboxRecords.directoryOf(sandbox.id), config.mounts);
-  const writablePaths = context?.readonlyRootfs === true ? Object.keys(image.config.Volumes ?? {}) : [];
+  const writablePaths = Object.keys(image.config.Volumes ?? {});
   const targets = [...requested, ...sandboxFiles, ...writablePaths.map((containerPath) => ({ containerPath, isDirectory: true }))];
   const mounts = planMounts({
     requested,
@@ -169,11 +169,7 @@ function planNamespaces(
   // The container's setting takes precedence; the pod's is the kubelet's default for it.
   const pid = context?.namespaceOptions?.pid ?? pod?.pid ?? NamespaceMode.POD;
   if (pid === NamespaceMode.POD) join_.push({ path: `${pause}/pid`, type: CLONE_NEWPID });
-  if (pid === NamespaceMode.TARGET) {
-    if (targetPID === undefined)
-      throw new RuntimeError("INVALID_ARGUMENT", `invalid target container: "${context?.namespaceOptions?.targetId}" is not running`);
-    join_.push({ path: `/proc/${targetPID}/ns/pid`, type: CLONE_NEWPID });
-  }
+  if (targetPID !== undefined) join_.push({ path: `/proc/${targetPID}/ns/pid`, type: CLONE_NEWPID });
   return { joinNamespaces: join_, newPidNamespace: pid === NamespaceMode.CONTAINER };
 }
 

@@ -18,6 +18,7 @@ import { RuntimeError } from "../../core/errors.js";
 import { assembleContainer } from "../../core/launch/container-program.js";
 import type { DeviceFilter } from "../../core/launch/device-filter.js";
 import type { ProcessSpec } from "../../core/launch/process-steps.js";
+import { formatTimestamp, LogFormatter } from "../../core/log-format.js";
 import { limitOf } from "../../core/memory-limits.js";
 import type { MountPoint } from "../../core/mount-points.js";
 import {
@@ -42,12 +43,14 @@ import { describeLaunch, describeProcess, observeDevices } from "./container-lau
 import { ContainerOutput } from "./container-output.js";
 import { killLeftovers } from "./leftover-processes.js";
 import { LogFile } from "./log-file.js";
-import { describeStartError } from "./start-errors.js";
+import { describeStartError, refusedExecutable } from "./start-errors.js";
 
 interface Running {
   readonly output: ContainerOutput;
   readonly exited: Promise<void>;
   readonly settle: () => void;
+  /** The stop signal is sent once, however often the container is told to stop. */
+  isSignaled?: boolean;
 }
 
 /** Output that is held open by something outside the container counts as ended when it is silent for so long. */
@@ -131,6 +134,7 @@ export class Containers {
     const image = this.environment.images.find(config.image?.image ?? "");
     if (image === undefined) throw new RuntimeError("NOT_FOUND", `failed to resolve image "${config.image?.image ?? ""}": not found`);
     // Fails here, not at start, for what can be known now.
+    this.#targetPID(config);
     const process_ = describeProcess(this.environment, config, sandbox, image);
     const stopSignal = signalFromCRI(Signal[config.stopSignal] ?? "") ?? parseSignal(image.config.StopSignal ?? "") ?? sigterm;
     this.#enter(name, id, sandbox.id);
@@ -139,6 +143,7 @@ export class Containers {
       sandboxID: sandbox.id,
       config,
       imageID: image.id,
+      imageName: [...image.repoTags].sort()[0] ?? image.id,
       imageRef: image.repoDigests[0] ?? image.id,
       createdAt: nowNanoseconds(this.environment),
       logPath: config.logPath === "" || sandbox.config.logDirectory === "" ? "" : join(sandbox.config.logDirectory, config.logPath),
@@ -176,7 +181,7 @@ export class Containers {
       environment.cgroups.create(record.cgroupPath);
       environment.cgroups.applyLimits(record.cgroupPath, record.config.linux?.resources);
       const launch = describeLaunch(environment, record, sandbox, image, {
-        targetPID: this.#targetPID(record),
+        targetPID: this.#targetPID(record.config),
         layerWith: (points) => this.#layerWith(record, points),
       });
       spec = launch.process;
@@ -189,14 +194,26 @@ export class Containers {
       this.#follow(started, shim);
       this.#emit("started", record.id, record.sandboxID);
     } catch (error) {
-      const message = describeStartError(error, spec, image.layers);
-      this.#save(containerStartFailed(record, nowNanoseconds(environment), message));
-      // Its log is empty, not missing.
-      if (record.logPath !== "") attempt(() => new LogFile(record.logPath).close());
-      await this.#cleanUp(record);
-      this.#emit("stopped", record.id, record.sandboxID);
-      throw new RuntimeError("UNKNOWN", message, { cause: error });
+      await this.#onStartFailed(record, error, spec?.argv[0] ?? "");
     }
+  }
+
+  /** Throws unless the failure is the process's own. */
+  async #onStartFailed(record: ContainerRecord, error: unknown, command: string): Promise<void> {
+    const [refused, message, now] = [refusedExecutable(error), describeStartError(error, command), nowNanoseconds(this.environment)];
+    // Its log may be empty, but is not missing.
+    const log = record.logPath === "" ? undefined : attempt(() => new LogFile(record.logPath));
+    if (refused === undefined) this.#save(containerStartFailed(record, now, message));
+    else {
+      const lines = new LogFormatter(record.config.tty ? "stdout" : "stderr").push(refused.output, formatTimestamp(now));
+      attempt(() => log?.append(Buffer.concat(lines)));
+      const started = containerStarted(record, { startedAt: now, pid: 0, shimPID: 0 });
+      this.#save(containerExited(started, { finishedAt: now, exitCode: refused.exitCode, oomKilled: false }));
+    }
+    log?.close();
+    await this.#cleanUp(record);
+    this.#emit("stopped", record.id, record.sandboxID);
+    if (refused === undefined) throw new RuntimeError("UNKNOWN", message, { cause: error });
   }
 
   #layerWith(record: ContainerRecord, points: readonly MountPoint[]): string | undefined {
@@ -215,11 +232,14 @@ export class Containers {
     return privileges.makesDevices ? filter : undefined;
   }
 
-  #targetPID(record: ContainerRecord): number | undefined {
-    const options = record.config.linux?.securityContext?.namespaceOptions;
+  /** Throws if the container is to join the processes of one that does not run. */
+  #targetPID(config: ContainerConfig): number | undefined {
+    const options = config.linux?.securityContext?.namespaceOptions;
     if (options?.pid !== NamespaceMode.TARGET) return undefined;
-    const target = findByIDPrefix(this.records, options.targetId);
-    return target?.state.name === "running" ? target.state.pid : undefined;
+    const { id, state } = this.get(options.targetId);
+    if (state.name === "running") return state.pid;
+    const why = `is not running - in state CONTAINER_${state.name.toUpperCase()}`;
+    throw new RuntimeError("UNKNOWN", `invalid target container: container "${id}" ${why}`);
   }
 
   /** Attaches to a started shim: reads its output, waits for its end. */
@@ -291,7 +311,8 @@ export class Containers {
     const running = this.#running.get(record.id);
     if (record.state.name !== "running" || running === undefined) return;
     if (timeoutMs > 0) {
-      this.#signal(record, record.stopSignal);
+      if (running.isSignaled !== true) this.#signal(record, record.stopSignal);
+      running.isSignaled = true;
       if (await settlesWithin(running.exited, timeoutMs)) return;
     }
     this.#signal(record, sigkill);

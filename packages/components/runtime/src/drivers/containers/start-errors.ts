@@ -1,35 +1,29 @@
 // Messages for processes that could not be started. The phrases that people and tools search for are those of runc and Go's os/exec.
-import { resolve } from "node:path";
-import { attempt } from "@lenj/base";
-import type { ProcessSpec } from "../../core/launch/process-steps.js";
-import { LayerStack } from "../images/layer-stack.js";
+import { formatErrno } from "@lenj/syscalls";
+import { execOfFound } from "../../core/launch/process-steps.js";
 import { LaunchError } from "../launcher/launcher.js";
 
 const enoent = 2;
-const enoexec = 8;
 
-/** `spec` is undefined if the start failed before the process was planned. `layers` are those of the image. */
-export function describeStartError(error: unknown, spec: ProcessSpec | undefined, layers: readonly string[]): string {
+/** With runc, a start has succeeded once the executable is found. If the kernel then refuses it, the process prints why and exits. */
+export function refusedExecutable(error: unknown): { readonly exitCode: number; readonly output: Buffer } | undefined {
+  if (!(error instanceof LaunchError && error.call.startsWith(execOfFound))) return undefined;
+  const hint = error.errno === enoent ? " (the file exists, but its interpreter or dynamic loader does not)" : "";
+  return { exitCode: 255, output: Buffer.from(`exec ${error.call.slice(execOfFound.length)}: ${formatErrno(error.errno)}${hint}\n`) };
+}
+
+export function describeStartError(error: unknown, command: string): string {
   if (!(error instanceof LaunchError)) return (error as Error).message;
-  const prefix = "unable to start container process";
-  if (spec === undefined || !error.call.startsWith("execve")) return `${prefix}: error during container init: ${error.message}`;
-  // The kernel reports a missing interpreter like a missing executable.
-  const existing =
-    error.errno === enoent
-      ? spec.executables.find((path) => isExecutableIn(new LayerStack(layers), resolve(spec.workingDirectory, path)))
-      : undefined;
-  if (existing === undefined) return `${prefix}: ${describeExecError(spec.argv[0] ?? "", error)}`;
-  return `${prefix}: exec ${existing}: no such file or directory (the file exists, but its interpreter or dynamic loader is not in the image)`;
+  return `unable to start container process: ${error.call.startsWith("execve") ? "" : "error during container init: "}${describeCause(error, command)}`;
 }
 
-/** Describes a failed execve of `command`. */
-export function describeExecError(command: string, error: LaunchError): string {
-  const reason = error.message.slice(error.message.lastIndexOf(": ") + 2);
-  if (error.errno === enoent && !command.includes("/")) return `exec: ${JSON.stringify(command)}: executable file not found in $PATH`;
-  return error.errno === enoexec ? `exec ${command}: ${reason}` : `exec: ${JSON.stringify(command)}: stat ${command}: ${reason}`;
+export function describeExecError(error: LaunchError, command: string): string {
+  return `failed to exec in container: failed to start exec: OCI runtime exec failed: exec failed: unable to start container process: ${describeCause(error, command)}: unknown`;
 }
 
-function isExecutableIn(image: LayerStack, path: string): boolean {
-  const info = attempt(() => image.find(image.resolve(path))?.stats);
-  return info?.isFile() === true && (info.mode & 0o111) !== 0;
+function describeCause({ call, errno, message }: LaunchError, command: string): string {
+  if (!call.startsWith("execve")) return message;
+  const subject = `exec: ${JSON.stringify(command)}`;
+  if (!command.includes("/")) return `${subject}: executable file not found in $PATH`;
+  return `${subject}: ${errno === enoent ? `stat ${command}: ` : ""}${formatErrno(errno)}`;
 }

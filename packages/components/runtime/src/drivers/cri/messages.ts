@@ -24,6 +24,8 @@ const states = {
   exited: ContainerState.CONTAINER_EXITED,
 } as const;
 
+const nameOnly = (image: string): Image["spec"] => ({ image, annotations: {}, userSpecifiedImage: "", runtimeHandler: "" });
+
 export function containerState(record: ContainerRecord): ContainerState {
   return states[record.state.name];
 }
@@ -59,7 +61,7 @@ export function describeContainerStatus(record: ContainerRecord): ContainerStatu
     startedAt: state.name === "created" ? 0n : state.startedAt,
     finishedAt: exit.finishedAt,
     exitCode: exit.exitCode,
-    image: config.image,
+    image: record.imageName === undefined ? config.image : nameOnly(record.imageName),
     imageRef: record.imageRef,
     reason: exit.reason,
     message: exit.message,
@@ -106,7 +108,7 @@ export function describeImage(image: StoredImage): Image {
     size: BigInt(image.sizeBytes),
     uid: isNumber ? { value: BigInt(user) } : user === "" ? { value: 0n } : undefined,
     username: isNumber ? "" : user,
-    spec: { image: image.id, annotations: {}, userSpecifiedImage: "", runtimeHandler: "" },
+    spec: nameOnly(image.id),
     pinned: false,
   };
 }

@@ -18,7 +18,7 @@ import { RuntimeError } from "../../core/errors.js";
 import { exitCodeOf } from "../../core/launch/reports.js";
 import { describeLimits } from "../../core/node-limits.js";
 import type { ContainerRecord, SandboxRecord } from "../../core/records.js";
-import { describeExecError } from "../containers/start-errors.js";
+import { describeExecError, refusedExecutable } from "../containers/start-errors.js";
 import type { ContainerEvent } from "../environment.js";
 import { LaunchError } from "../launcher/launcher.js";
 import type { Runtime } from "../runtime.js";
@@ -158,6 +158,7 @@ export function createRuntimeService(runtime: Runtime, streaming: StreamingServe
       const record = runtime.containers.get(request.containerId);
       if (record.state.name !== "running")
         throw new RuntimeError("UNKNOWN", `container is in CONTAINER_${record.state.name.toUpperCase()} state`);
+      if (request.tty && request.stderr) throw new RuntimeError("INVALID_ARGUMENT", "tty and stderr cannot both be true");
       return { url: streaming.offer({ kind: "attach", request }) };
     }),
     portForward: wrap("PortForward", (request) => {
@@ -263,13 +264,9 @@ async function execSync(runtime: Runtime, request: ExecSyncRequest): Promise<Exe
     return { stdout: stdout as Buffer, stderr: stderr as Buffer, exitCode: exitCodeOf(waitStatus) };
   } catch (error) {
     if (timedOut) throw timeoutError();
-    if (error instanceof LaunchError) {
-      throw new RuntimeError(
-        "UNKNOWN",
-        `failed to exec in container: failed to start exec: OCI runtime exec failed: exec failed: unable to start container process: ${error.call.startsWith("execve") ? describeExecError(request.cmd[0] ?? "", error) : error.message}: unknown`,
-        { cause: error },
-      );
-    }
+    const refused = refusedExecutable(error);
+    if (refused !== undefined) return { stdout: Buffer.alloc(0), stderr: refused.output, exitCode: refused.exitCode };
+    if (error instanceof LaunchError) throw new RuntimeError("UNKNOWN", describeExecError(error, request.cmd[0] ?? ""), { cause: error });
     throw error;
   } finally {
     clearTimeout(timer);

@@ -15,7 +15,7 @@ import {
 import { closeStdinMessage, encodeResize } from "../../core/launch/relay-steps.js";
 import { exitCodeOf } from "../../core/launch/reports.js";
 import type { SandboxRecord } from "../../core/records.js";
-import { describeExecError } from "../containers/start-errors.js";
+import { describeExecError, refusedExecutable } from "../containers/start-errors.js";
 import { LaunchError } from "../launcher/launcher.js";
 import type { Runtime } from "../runtime.js";
 import { pipe } from "../state/layout.js";
@@ -42,7 +42,9 @@ export async function serveExec(runtime: Runtime, request: ExecRequest, client: 
     await Promise.all(outputs);
     status = exitStatus(exitCodeOf(waitStatus), request.cmd);
   } catch (error) {
-    status = failureStatus(describeFailure(request, error));
+    const refused = refusedExecutable(error);
+    if (refused !== undefined) (request.tty ? client.stdout : client.stderr)?.write(refused.output);
+    status = refused === undefined ? failureStatus(describeFailure(request, error)) : exitStatus(refused.exitCode, request.cmd);
   }
   ended = true;
   for (const stream of [program.stdin, program.control]) stream.destroy();
@@ -50,9 +52,8 @@ export async function serveExec(runtime: Runtime, request: ExecRequest, client: 
 }
 
 function describeFailure(request: ExecRequest, error: unknown): string {
-  if (!(error instanceof LaunchError)) return `error executing command in container: ${(error as Error).message}`;
-  const reason = error.call.startsWith("execve") ? describeExecError(request.cmd[0] ?? "", error) : error.message;
-  return `error executing command in container: failed to exec in container: failed to start exec: OCI runtime exec failed: exec failed: unable to start container process: ${reason}: unknown`;
+  const reason = error instanceof LaunchError ? describeExecError(error, request.cmd[0] ?? "") : (error as Error).message;
+  return `error executing command in container: ${reason}`;
 }
 
 /** The container lives on when its client goes away. */
