@@ -5,6 +5,7 @@ import { concatBytes, decodeUTF8 } from "@lenj/base/bytes";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { ContainerRuntime } from "../cri/container-runtime.js";
 import { criDeadlineExceeded, criErrorCode, describeCRIError } from "../cri/core/errors.js";
+import { formatDelay } from "../pods/core/backoff.js";
 import { expand } from "../pods/core/env/expand.js";
 import { bodyBytesMax, describeConnectError, formatHost, getHTTP, resolvePort } from "./http-get.js";
 import type { ProbeNetwork, ProbeOutcome, ProbeTarget } from "./prober.js";
@@ -61,7 +62,10 @@ async function probeExec(cri: Commands, containerID: string, command: readonly s
     return { result: response.exitCode === 0 ? "success" : "failure", output };
   } catch (error) {
     if (criErrorCode(error) === criDeadlineExceeded)
-      return { result: "failure", output: `command timed out: ${JSON.stringify(command.join(" "))} timed out after ${timeoutMs / 1000}s` };
+      return {
+        result: "failure",
+        output: `command timed out: ${JSON.stringify(command.join(" "))} timed out after ${formatDelay(timeoutMs)}`,
+      };
     return { result: "error", output: describeCRIError(error) };
   }
 }
@@ -74,7 +78,8 @@ async function probeHTTP(
 ): Promise<ProbeOutcome> {
   resolvePort(action.port, target.container);
   try {
-    const { code, body } = await getHTTP(network, action, target, { timeoutMs, userAgent: `kube-probe/${emulatedRelease()}` });
+    const { code, body, bodyProblem } = await getHTTP(network, action, target, { timeoutMs, userAgent: `kube-probe/${emulatedRelease()}` });
+    if (bodyProblem !== undefined) return { result: "error", output: bodyProblem, state: "failure" };
     if (code >= 200 && code < 300) return { result: "success", output: body };
     if (code >= 300 && code < 400) return { result: "warning", output: `Probe terminated redirects, Response body: ${body}` };
     return { result: "failure", output: `HTTP probe failed with statuscode: ${code}` };

@@ -32,7 +32,7 @@ export async function getHTTP(
   action: corev1.HTTPGetAction,
   target: GetTarget,
   options: { timeoutMs: number; userAgent: string; signal?: AbortSignal | undefined },
-): Promise<{ code: number; body: string }> {
+): Promise<ProbeReply> {
   const scheme = (action.scheme ?? "HTTP").toLowerCase();
   const authority = `${formatHost(action.host || target.podIP)}:${resolvePort(action.port, target.container)}`;
   const first = { origin: `${scheme}://${authority}`, path: requestTarget(action.path ?? "") };

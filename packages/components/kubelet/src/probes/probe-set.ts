@@ -150,11 +150,13 @@ export class ProbeSet implements PodProbes {
     const timeoutMs = (worker.probe.timeoutSeconds ?? probeDefaults.timeoutSeconds) * 1000;
     const outcome = await this.options.probe(worker.probe, { containerID, container, podIP: this.options.podIP(uid) }, timeoutMs);
     if (entry.closed) return;
-    const result = { success: "successful", warning: "successful", failure: "failed", error: "unknown" } as const;
-    this.counts.add(entry.pod, container.name, worker.kind, result[outcome.result]);
+    if (outcome.result !== "error")
+      this.counts.add(entry.pod, container.name, worker.kind, outcome.result === "failure" ? "failed" : "successful");
     if (outcome.result !== "success") {
       const name = `${worker.kind.charAt(0).toUpperCase()}${worker.kind.slice(1)}`;
-      const verb = { warning: "warning", failure: "failed", error: "errored and resulted in unknown state" }[outcome.result];
+      const verb = { warning: "warning", failure: "failed", error: `errored and resulted in ${outcome.state ?? "unknown"} state` }[
+        outcome.result
+      ];
       this.options.onUnhealthy(
         uid,
         container.name,

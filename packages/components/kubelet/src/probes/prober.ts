@@ -6,6 +6,8 @@ import type { Header } from "./core/http-request.js";
 export interface ProbeOutcome {
   readonly result: "success" | "warning" | "failure" | "error";
   readonly output: string;
+  /** Of an error: what its Event calls the result. Default: "unknown". */
+  readonly state?: "failure";
 }
 
 export interface ProbeTarget {
@@ -31,6 +33,8 @@ export interface ProbeRequest {
 export interface ProbeReply {
   readonly code: number;
   readonly body: string;
+  /** Why the body could not be read. */
+  readonly bodyProblem?: string;
   readonly location: string | undefined;
 }
 

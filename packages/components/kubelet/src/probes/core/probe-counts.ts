@@ -5,7 +5,7 @@ import { getOrInsert } from "@lenj/base";
 import type { MetricFamily } from "../../stats/core/exposition.js";
 import type { ProbeKind } from "./probe-worker.js";
 
-export type ProbeResult = "successful" | "failed" | "unknown";
+export type ProbeResult = "successful" | "failed";
 
 export interface ProbedPod {
   readonly uid: string;

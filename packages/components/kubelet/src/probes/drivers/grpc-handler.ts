@@ -1,7 +1,8 @@
 // gRPC health probe: grpc.health.v1.Health/Check. Loaded only by nodes that run a pod with one.
 
 import { Client, credentials, Metadata, status } from "@grpc/grpc-js";
-import { emulatedRelease } from "@lenj/base";
+import { emulatedRelease, formatDurationNs } from "@lenj/base";
+import { describeCRIError } from "../../cri/core/errors.js";
 import type { ProbeOutcome } from "../prober.js";
 
 /** HealthCheckResponse.ServingStatus. */
@@ -14,10 +15,10 @@ export async function probeGRPC(host: string, port: number, service: string, tim
     "grpc.primary_user_agent": `kube-probe/${emulatedRelease()}`,
   });
   // A refused connection is tried again until the timeout.
-  const deadline = Date.now() + timeoutMs;
+  const [deadline, timeout] = [Date.now() + timeoutMs, formatDurationNs(BigInt(timeoutMs * 1e6))];
   if ((await new Promise<Error | undefined>((resolve) => client.waitForReady(deadline, resolve))) !== undefined) {
     client.close();
-    const output = `timeout: failed to connect service "${host}:${port}" within ${timeoutMs / 1000}s: context deadline exceeded`;
+    const output = `timeout: failed to connect service "${host}:${port}" within ${timeout}: context deadline exceeded`;
     return { result: "failure", output };
   }
   return new Promise((resolve) => {
@@ -46,8 +47,8 @@ export async function probeGRPC(host: string, port: number, service: string, tim
             output: `error: this server does not implement the grpc health protocol (grpc.health.v1.Health): ${error.details}`,
           });
         else if (error.code === status.DEADLINE_EXCEEDED)
-          finish({ result: "failure", output: `timeout: health rpc did not complete within ${timeoutMs / 1000}s` });
-        else finish({ result: "failure", output: `error: health rpc probe failed: ${error.message}` });
+          finish({ result: "failure", output: `timeout: health rpc did not complete within ${timeout}` });
+        else finish({ result: "failure", output: `error: health rpc probe failed: ${describeCRIError(error)}` });
       },
     );
   });
@@ -58,7 +59,8 @@ const statusNames = ["UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"];
 // Field 1, a string; an empty one is not written.
 function encodeRequest(service: string): Buffer {
   const text = Buffer.from(service, "utf8");
-  return text.length === 0 ? Buffer.alloc(0) : Buffer.concat([Buffer.from([0x0a, text.length]), text]);
+  const length = text.length < 0x80 ? [text.length] : [(text.length & 0x7f) | 0x80, text.length >> 7];
+  return text.length === 0 ? Buffer.alloc(0) : Buffer.concat([Buffer.from([0x0a, ...length]), text]);
 }
 
 // Field 1, an enumeration of small numbers.

@@ -32,6 +32,11 @@ async function get(request: ProbeRequest): Promise<ProbeReply> {
   const socket = protocol === "https:" ? await handshake(request) : undefined;
   const connection: RequestOptions = socket === undefined ? { agent: false } : { createConnection: () => socket };
   const response = await responseTo(requestHTTP({ ...target, ...connection, headers: headers.flat(), insecureHTTPParser: true }));
-  const body = await readStart(response, bodyBytesMax - 1);
-  return { code: response.statusCode ?? 0, body: body.toString("utf8", 0, bodyBytesMax), location: response.headers.location };
+  const head = { code: response.statusCode ?? 0, location: response.headers.location };
+  try {
+    return { ...head, body: (await readStart(response, bodyBytesMax - 1)).toString("utf8", 0, bodyBytesMax) };
+  } catch {
+    const timeout = "context deadline exceeded (Client.Timeout or context cancellation while reading body)";
+    return { ...head, body: "", bodyProblem: request.signal.aborted ? timeout : "unexpected EOF" };
+  }
 }

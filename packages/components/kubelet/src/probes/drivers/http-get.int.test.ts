@@ -26,6 +26,7 @@ describe("HTTP probes", () => {
       else if (request.url === "/to-ok") redirect("/ok");
       else if (request.url === "/to-broken") redirect("broken");
       else if (request.url === "/elsewhere") redirect("http://lenj.invalid/");
+      else if (request.url === "/cut") response.writeHead(200, { "content-length": 9 }).write("part", () => response.destroy());
       else if (request.url === "/circle") redirect("/circle");
       // Never ends: what a log or an event stream does.
       else if (request.url === "/stream") response.write("x".repeat(bodyBytesMax + 1));
@@ -46,6 +47,7 @@ describe("HTTP probes", () => {
     ["/ok", { result: "success", output: "agent kube-probe/1.36" }],
     ["/to-ok", { result: "success", output: "agent kube-probe/1.36" }],
     ["/to-broken", { result: "failure", output: "HTTP probe failed with statuscode: 500" }],
+    ["/cut", { result: "error", output: "unexpected EOF", state: "failure" }],
     ["/elsewhere", { result: "warning", output: "Probe terminated redirects, Response body: moved" }],
   ])("%s", async (path, outcome) => expect(await probe(path)).toEqual(outcome));
 
@@ -112,7 +114,7 @@ describe("HTTP probes", () => {
       grpcServer.forceShutdown();
     }
     expect((await hostNetwork.probeGRPC("127.0.0.1", grpcPort, "", 100)).output).toBe(
-      `timeout: failed to connect service "127.0.0.1:${grpcPort}" within 0.1s: context deadline exceeded`,
+      `timeout: failed to connect service "127.0.0.1:${grpcPort}" within 100ms: context deadline exceeded`,
     );
   });
 
