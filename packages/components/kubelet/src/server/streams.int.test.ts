@@ -56,6 +56,7 @@ describeEachRuntime("streams of pods", (runtime, image) => {
           container("port", "while :; do nc -l -p 8080 -e sh -c 'read x; echo got $x; seq 1 300000'; done"),
           container("six", "busybox httpd -f -p [::1]:8086 -h /etc"),
           container("user", "trap 'exit 0' TERM; while :; do sleep 0.1; done", { securityContext: { runAsUser: 1000 } }),
+          container("terminal", "trap 'exit 0' TERM; while :; do sleep 0.1; done", { tty: true }),
           container("input", "while read x; do echo heard $x; done; echo over", { stdin: true, stdinOnce: true }),
         ],
       },
@@ -169,6 +170,11 @@ describeEachRuntime("streams of pods", (runtime, image) => {
     expect((await node.run(process.execPath, "-e", follow, `${base}/containerLogs/default/p/c?follow=true`)).text).toBe("200\n");
   });
 
+  it("runs a command for a plain request", async () => {
+    const post = `require("https").request(process.argv[1], { ...${JSON.stringify(tls)}, method: "POST", rejectUnauthorized: false }, (reply) => reply.pipe(process.stdout)).end()`;
+    expect((await node.run(process.execPath, "-e", post, `${base}/run/default/p/c?cmd=echo+a+b`)).text).toBe("a b\n");
+  });
+
   it("attaches: input to the container, its output to the client, the end to both", async () => {
     const url = `${base}/attach/default/p/input?input=1&output=1&error=1`;
     const { stdout, status } = await node.call<{ stdout: string; status: string }>("command", {
@@ -191,6 +197,7 @@ describeEachRuntime("streams of pods", (runtime, image) => {
       );
     expect(await refusal("/exec/default/p/none?output=1&command=ls")).toContain('Error: container not found ("none")');
     expect(await refusal("/attach/default/p/none?output=1")).toContain("Error: container none not found in pod p_default");
+    expect(await refusal("/attach/default/p/terminal?output=1&error=1")).toContain("tty and stderr cannot both be true");
     expect(await refusal("/exec/default/other/c?output=1&command=ls")).toContain("Error: pod does not exist");
     expect(await refusal("/exec/default/p/c?command=ls")).toContain("Error: you must specify at least 1 of stdin, stdout, stderr");
   });

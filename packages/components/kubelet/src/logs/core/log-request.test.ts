@@ -71,3 +71,10 @@ describe("parseLogOptions", () => {
     expect(parseLogOptions(new URLSearchParams("tailLines=x"), 0)).toHaveProperty("problem");
   });
 });
+
+it.each([
+  ["tail=3&tailLines=5", 3],
+  ["tail=all&tailLines=5", undefined],
+])("takes %s as %s lines", (query, tailLines) => {
+  expect(parseLogOptions(new URLSearchParams(query), 0)).toMatchObject({ tailLines });
+});

@@ -12,7 +12,9 @@ export interface LogProblem {
 export function parseLogOptions(query: URLSearchParams, nowMs: number): LogOptions | LogProblem {
   const isOn = (name: string): boolean => queryBoolean(query, name) ?? false;
   const number = (name: string): number | undefined => (query.get(name) ? Number(query.get(name)) : undefined);
-  const [tailLines, limitBytes, sinceSeconds] = [number("tailLines"), number("limitBytes"), number("sinceSeconds")];
+  // `tail` is the older name, and wins.
+  const tailLines = query.get("tail") === "all" ? undefined : (number("tail") ?? number("tailLines"));
+  const [limitBytes, sinceSeconds] = [number("limitBytes"), number("sinceSeconds")];
   for (const [name, value] of Object.entries({ tailLines, limitBytes, sinceSeconds })) {
     if (value !== undefined && !Number.isSafeInteger(value)) return { problem: `Invalid "${name}": must be a whole number` };
   }

@@ -19,6 +19,7 @@ import type { Registry } from "prom-client";
 import { describeCRIError } from "../../cri/core/errors.js";
 import { latestContainer } from "../../cri/core/runtime-state.js";
 import type { CRIClient } from "../../cri/drivers/cri-client.js";
+import { findPodContainer } from "../../pods/core/containers.js";
 import { podNamespace, podUID } from "../../pods/core/identity.js";
 import type { Gate } from "./caller.js";
 import { type DocumentPorts, serveDocument } from "./documents.js";
@@ -118,10 +119,26 @@ export class KubeletServer {
       if (pod === undefined) return sendText(response, 404, `pod ${JSON.stringify(name)} does not exist\n`);
       return serveContainerLogs(this.ports, { pod, containerName: container, query: url.searchParams }, response);
     }
+    if (first === "run" && container !== undefined && request.method === "POST") return this.#run(url, response);
     if (first !== undefined && ["exec", "attach", "portForward"].includes(first) && name !== undefined)
       return sendText(response, 400, "unable to upgrade: missing upgrade headers in request\n");
     if (await serveDocument(this.ports, url.pathname, request, response)) return;
     if (!(await answerHealth(request, response, this.ports.health, this.ports.metrics))) sendText(response, 404, "404 page not found\n");
+  }
+
+  /** /run/NAMESPACE/POD[/UID]/CONTAINER?cmd=COMMAND */
+  async #run(url: URL, response: ServerResponse): Promise<void> {
+    const [, , namespace = "", name = "", ...rest] = url.pathname.split("/").map(decodeURIComponent);
+    const containerName = rest.pop() ?? "";
+    const pod = this.#pod(namespace, name, rest[0]);
+    if (pod === undefined) return sendText(response, 404, "pod does not exist");
+    const runtime = this.ports.runtimeOf(podUID(pod));
+    const container = runtime && latestContainer(runtime, containerName);
+    if (container?.state !== "running") return sendText(response, 500, `container not found (${JSON.stringify(containerName)})`);
+    const command = url.searchParams.get("cmd") ?? "";
+    const { exitCode, stdout, stderr } = await this.ports.cri.execSync(container.id, command.split(" "), 0);
+    if (exitCode !== 0) return sendText(response, 500, `command '${command}' exited with ${exitCode}: ${Buffer.from(stderr)}`);
+    response.writeHead(200, { "content-type": "application/json" }).end(Buffer.concat([stdout, stderr]));
   }
 
   async #switch(upgrade: Upgrade): Promise<void> {
@@ -164,10 +181,12 @@ export class KubeletServer {
           : `container ${containerName} not found in pod ${name}_${namespace}`;
       return refuseUpgrade(socket, 500, missing);
     }
+    // The container decides whether there is a terminal, and the runtime refuses a separate stderr with one.
+    const hasTerminal = tty || (wanted.stderr && findPodContainer(pod, containerName)?.container.tty === true);
     const makeURL =
       kind === "exec"
         ? () => cri.exec({ containerId: container.id, cmd: query.getAll("command"), ...wanted })
-        : () => cri.attach({ containerId: container.id, ...wanted });
+        : () => cri.attach({ containerId: container.id, ...wanted, tty: hasTerminal });
     return this.#upgrades.serveCommand(upgrade, wanted, makeURL);
   }
 
