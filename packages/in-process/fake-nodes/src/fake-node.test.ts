@@ -162,7 +162,11 @@ describe("FakeNode", () => {
 
   it("ends the pod that takes most beyond its request when memory runs short, and says so for a while", async () => {
     const { client, node, pass, pod, reasons, run } = await startNode(
-      ({ metadata }) => ({ startsAfterMs: 0, usage: { memoryBytes: metadata?.name === "web" ? 700 * 2 ** 20 : 300 * 2 ** 20 } }),
+      ({ metadata }) => ({
+        startsAfterMs: 0,
+        stopsAfterMs: 60_000,
+        usage: { memoryBytes: metadata?.name === "web" ? 700 * 2 ** 20 : 300 * 2 ** 20 },
+      }),
       { memory: "1Gi" },
     );
     const asking = (memory: string) => ({ containers: [{ name: "app", image: "web:1", resources: { requests: { memory } } }] });
@@ -172,7 +176,7 @@ describe("FakeNode", () => {
       (await client.get<corev1.Node>(resources.nodes, { name: "n1" })).status?.conditions?.find(({ type }) => type === "MemoryPressure");
     expect((await pressure())?.status).toBe("False");
     await run(asking("100Mi"));
-    await pass(5_000);
+    await pass(7_000);
     expect((await pod()).status).toMatchObject({
       phase: "Failed",
       reason: "Evicted",
@@ -203,9 +207,9 @@ describe("FakeNode", () => {
   });
 
   it("ends a pod that writes more than it may", async () => {
-    const { node, pass, pod, run } = await startNode(() => ({ startsAfterMs: 0, usage: { storageBytes: 2 ** 21 } }));
+    const { node, pass, pod, run } = await startNode(() => ({ startsAfterMs: 0, stopsAfterMs: 60_000, usage: { storageBytes: 2 ** 21 } }));
     await run({ containers: [{ name: "app", image: "web:1", resources: { limits: { "ephemeral-storage": "1Mi" } } }] });
-    await pass(5_000);
+    await pass(7_000);
     expect((await pod()).status).toMatchObject({
       phase: "Failed",
       reason: "Evicted",

@@ -81,13 +81,15 @@ it("makes room for a critical pod at the cost of as few others as it can", async
   await pass(3_000);
   const { items } = await client.list<corev1.Pod>(resources.pods);
   expect(Object.fromEntries(items.map(({ metadata, status }) => [metadata?.name, status?.reason ?? status?.phase]))).toEqual({
-    web: "Preempting",
+    web: "Succeeded",
     small: "Running",
     modest: "Running",
     ordinary: "OutOfcpu",
     critical: "Running",
   });
-  expect((await pod()).status?.conditions).toContainEqual(expect.objectContaining({ type: "DisruptionTarget" }));
+  expect((await pod()).status?.conditions).toContainEqual(
+    expect.objectContaining({ type: "DisruptionTarget", message: expect.stringContaining("preempted") }),
+  );
   await node.close();
 });
 
@@ -105,12 +107,12 @@ it("sets nothing aside for a resize that has to wait", async () => {
   await node.close();
 });
 
-it("keeps nothing on the disk of a pod that was evicted, and still says why", async () => {
+it("keeps nothing on the disk of a pod that was evicted, although it exited with 0", async () => {
   const { node, pass, pod, run } = await startNode(() => ({ startsAfterMs: 0, usage: { storageBytes: 2 ** 21 } }));
   await run({ containers: [{ ...app, resources: { limits: { "ephemeral-storage": "1Mi" } } }] });
   await pass(10_000);
   expect(node.runtime.all().flatMap(({ containers }) => containers)).toEqual([]);
-  expect((await pod()).status).toMatchObject({ reason: "Evicted", containerStatuses: [{ state: { terminated: {} } }] });
+  expect((await pod()).status).toMatchObject({ phase: "Succeeded", containerStatuses: [{ state: { terminated: { exitCode: 0 } } }] });
   await node.close();
 });
 

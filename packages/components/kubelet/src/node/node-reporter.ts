@@ -143,7 +143,7 @@ export class NodeReporter {
       const created = await client.create<corev1.Node>(resources.nodes, node, { signal });
       if (created.status?.conditions !== undefined) this.#reportedAtMs = clock.monotonicMs();
       logger.info("Registered node", { node: nodeName });
-      this.#recordChanges(conditionEvents([], created.status?.conditions ?? []));
+      this.#recordChanges(conditionEvents([], created.status?.conditions ?? []).filter((reason) => reason !== "NodeNotReady"));
       return created;
     } catch (error) {
       if (!isAlreadyExists(error)) throw error;

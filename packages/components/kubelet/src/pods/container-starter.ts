@@ -65,7 +65,8 @@ export async function startContainer(ports: PodPorts, input: StartInput): Promis
     pod,
     container,
     sandboxConfig: input.sandboxConfig,
-    event: record,
+    // The pull of a volume is the pod's, not a container's.
+    event: (type, reason, message) => ports.events.record(pod, type, reason, message),
     signal,
   });
   if ("reason" in imageVolumes) {
@@ -145,7 +146,7 @@ async function configure(
   const target = (container as corev1.EphemeralContainer).targetContainerName;
   const targetID = target === undefined || target === "" ? undefined : latestContainer(input.runtime, target)?.id;
   if (target !== undefined && target !== "" && targetID === undefined)
-    throw new KubeletCoreError("CONFIG", `unable to find target container ${JSON.stringify(target)}`);
+    throw new KubeletCoreError("CONFIG", `unable to find target container ${target}`);
   if (imageVolumes.size > 0) ports.files.recordImageVolumes?.(podUID(facts.pod), container.name, imageVolumes);
   await ports.files.prepareLog(podIdentity(facts.pod), container.name);
   return containerConfig({

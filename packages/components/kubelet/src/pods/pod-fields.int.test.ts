@@ -285,7 +285,7 @@ exec busybox sleep 12321`;
           securityContext: { readOnlyRootFilesystem: true },
           volumeMounts: [{ name: "own", mountPath: "/var/run/secrets/own" }],
         }),
-        { name: "text", image: odd, command: ["plain"] },
+        { name: "text", image: odd, command: ["plain"], terminationMessagePolicy: "FallbackToLogsOnError" },
       ],
     });
     const ended = await until("odd", (pod) => pod.status?.phase === "Failed");
@@ -313,6 +313,7 @@ exec busybox sleep 12321`;
       apiVersion: "v1",
       kind: "Secret",
       metadata: { name: "login", namespace: "default", uid: "uid-login" },
+      type: "kubernetes.io/dockerconfigjson",
       data: { ".dockerconfigjson": Buffer.from(login).toString("base64") },
     } as corev1.Secret);
     const containers = [{ name: "app", image: guarded }];

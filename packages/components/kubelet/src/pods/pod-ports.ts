@@ -268,7 +268,7 @@ export interface PodPorts {
   readonly settings: PodSettings;
   /** "containerd", "lenj": scheme of container IDs. */
   readonly runtimeName: () => string;
-  readonly nodeDNS: () => DNSSettings;
+  readonly nodeDNS: () => DNSSettings | undefined;
   readonly services: () => readonly corev1.Service[];
   /** Why pods cannot have a network now; undefined: they can. */
   readonly networkProblem: () => string | undefined;

@@ -266,10 +266,7 @@ export class PodSyncer {
     });
     const handler = ports.runtimeHandler(pod.spec?.runtimeClassName);
     try {
-      if (handler === undefined)
-        throw new Error(
-          `failed to get RuntimeClass ${pod.spec?.runtimeClassName}: runtimeclasses.node.k8s.io ${JSON.stringify(pod.spec?.runtimeClassName)} not found`,
-        );
+      if (handler === undefined) throw new Error(`runtimeclass.node.k8s.io ${JSON.stringify(pod.spec?.runtimeClassName)} not found`);
       if (pod.spec?.hostUsers === false && !this.#canMapUsers(pod))
         throw new Error(
           handler === ""
@@ -298,6 +295,7 @@ export class PodSyncer {
       clusterDNS: settings.clusterDNS,
       clusterDomain: settings.clusterDomain,
       node: this.ports.nodeDNS(),
+      nodeIPs: settings.nodeIPs,
     });
     if (problem !== undefined) events.record(pod, "Warning", "MissingClusterDNS", problem);
     for (const message of omissions ?? []) events.record(pod, "Warning", "DNSConfigForming", message);

@@ -112,6 +112,11 @@ export class PodWorker {
     return this.#isCleaned;
   }
 
+  /** Its status says so only if it has failed. */
+  get isEvicted(): boolean {
+    return this.#stage.name !== "running" && this.#stage.verdict?.reason === "Evicted";
+  }
+
   start(): void {
     this.#loop ??= this.#run();
   }

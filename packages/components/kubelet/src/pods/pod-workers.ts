@@ -9,8 +9,8 @@
 import type { corev1 } from "@lenj/proto/k8s";
 import { ignoreGone } from "../cri/core/errors.js";
 import { hasEndedBetween, type PodRuntimeState } from "../cri/core/runtime-state.js";
-import { type AdmitInput, admitPod, placementProblem, resizeProblem, resourceShortage } from "../node/core/admit.js";
-import { choosePreempted, preempted } from "../node/core/preemption.js";
+import { type AdmitInput, placementProblem, resizeProblem, resourceShortage } from "../node/core/admit.js";
+import { admitOrPreempt, preempted } from "../node/core/preemption.js";
 import { planGarbage } from "./core/garbage.js";
 import { isStaticPod, podKey, podUID } from "./core/identity.js";
 import { isTerminalPhase } from "./core/phase.js";
@@ -221,9 +221,8 @@ export class PodWorkers {
       const running = { ...input, pod: withApplied(pod, appliedBefore(pod)) };
       return isStaticPod(pod) ? undefined : (resourceShortage(running) ?? placementProblem(running));
     }
-    const victims = choosePreempted(input);
-    const verdict = admitPod(victims.length === 0 ? input : { ...input, others: input.others.filter((other) => !victims.includes(other)) });
-    for (const victim of verdict === undefined ? victims : []) {
+    const { verdict, victims } = admitOrPreempt(input);
+    for (const victim of victims) {
       this.ports.events.record(victim, "Warning", preempted.reason, preempted.message);
       this.#workers.get(podUID(victim))?.stop({ verdict: preempted, graceSeconds: graceSeconds(victim, undefined) });
     }
@@ -250,7 +249,8 @@ export class PodWorkers {
     const { cri, observer, files, reporter, logger } = this.ports;
     const worker = this.#workers.get(runtime.uid);
     // What an evicted pod has written may be why it had to go. A deleted pod loses its containers also while a finalizer holds it.
-    const isSpent = reporter.get(runtime.uid)?.reason === "Evicted" || worker?.pod.metadata?.deletionTimestamp !== undefined;
+    const isSpent =
+      worker?.isEvicted || reporter.get(runtime.uid)?.reason === "Evicted" || worker?.pod.metadata?.deletionTimestamp !== undefined;
     const wanted = worker !== undefined && !(worker.stage === "stopped" && isSpent);
     if (
       !wanted &&

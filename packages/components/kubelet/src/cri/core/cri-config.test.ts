@@ -83,6 +83,11 @@ describe("containerSecurity", () => {
     expect(security({ seLinuxOptions: label }, { seLinuxOptions: { level: "s0" } }).selinuxOptions).toEqual({ level: "s0" });
   });
 
+  it("joins a target's processes only if the pod does not share them", () => {
+    const modeIn = (spec: Partial<corev1.PodSpec>) => security({}, {}, image, { pod: pod(spec), targetID: "other" }).namespaceOptions?.pid;
+    expect([modeIn({}), modeIn({ shareProcessNamespace: true })]).toEqual([namespaceMode.target, namespaceMode.pod]);
+  });
+
   it("takes from the pod what the container does not say", () => {
     expect(security({ runAsGroup: 6, supplementalGroupsPolicy: "Strict", appArmorProfile: { type: "RuntimeDefault" } }, {})).toMatchObject({
       runAsGroup: { value: 6n },

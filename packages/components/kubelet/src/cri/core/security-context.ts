@@ -64,7 +64,10 @@ export function containerSecurity(input: SecurityInput): Draft<cri.LinuxContaine
   const options = namespaceOptions(pod, users);
   return {
     privileged,
-    namespaceOptions: targetID === undefined ? options : { ...options, pid: namespaceMode.target, targetId: targetID },
+    namespaceOptions:
+      targetID === undefined || options.pid !== namespaceMode.container
+        ? options
+        : { ...options, pid: namespaceMode.target, targetId: targetID },
     ...(uid === undefined ? {} : { runAsUser: { value: BigInt(uid) } }),
     ...(username === "" ? {} : { runAsUsername: username }),
     ...(gid === undefined ? {} : { runAsGroup: { value: BigInt(gid) } }),

@@ -40,6 +40,8 @@ export function admitPod(input: AdmitInput): PodVerdict | undefined {
   if (input.isShuttingDown === true) return { reason: "NodeShutdown", message: "Pod was rejected as the node is shutting down." };
   const pressure = refusedUnderPressure(input);
   if (pressure !== undefined) return pressure;
+  const sysctl = forbiddenSysctl(pod, input.allowedUnsafeSysctls ?? []);
+  if (sysctl !== undefined) return { reason: "SysctlForbidden", message: sysctl };
   if ((pod.metadata?.labels?.["kubernetes.io/os"] ?? "linux") !== "linux")
     return {
       reason: "PodOSSelectorNodeLabelDoesNotMatch",
@@ -50,12 +52,10 @@ export function admitPod(input: AdmitInput): PodVerdict | undefined {
     return { reason: "PodOSNotSupported", message: "Failed to admit pod as the OS field doesn't match node OS" };
   if (pod.spec?.securityContext?.supplementalGroupsPolicy === "Strict" && input.hasStrictGroups !== true)
     return { reason: "SupplementalGroupsPolicyNotSupported", message: "SupplementalGroupsPolicy=Strict is not supported in this node" };
-  const sysctl = forbiddenSysctl(pod, input.allowedUnsafeSysctls ?? []);
-  if (sysctl !== undefined) return { reason: "SysctlForbidden", message: sysctl };
-  if (input.hasAppArmor !== true && wantsAppArmor(pod))
-    return { reason: "AppArmor", message: "Cannot enforce AppArmor: AppArmor is not enabled on the host" };
   const unfit = resourceShortage(input) ?? placementProblem(input);
   if (unfit !== undefined) return unfit;
+  if (input.hasAppArmor !== true && wantsAppArmor(pod))
+    return { reason: "AppArmor", message: "Cannot enforce AppArmor: AppArmor is not enabled on the host" };
   const problem = input.assignCPUs?.(pod, input.others) ?? input.giveMemory?.(pod, input.others);
   return problem === undefined ? undefined : { reason: "UnexpectedAdmissionError", message: problem };
 }
@@ -73,12 +73,13 @@ export function placementProblem({ pod, node, others }: AdmitInput): PodVerdict 
 }
 
 /** Why the pod does not fit beside the others; undefined: it does. */
-export function resourceShortage(input: AdmitInput): PodVerdict | undefined {
-  const { others, maxPods } = input;
-  if (others.length < maxPods) return lackingResource(input);
+export function resourceShortage(input: AdmitInput, wanted?: ResourceAmounts): PodVerdict | undefined {
+  const [first] = shortages(input, wanted);
+  if (first === undefined) return undefined;
+  const { name, amount, taken, capacity } = first;
   return {
-    reason: "OutOfpods",
-    message: `Node didn't have enough resource: pods, requested: 1, used: ${others.length}, capacity: ${maxPods}`,
+    reason: `OutOf${name}`,
+    message: `Node didn't have enough resource: ${name}, requested: ${amount}, used: ${taken}, capacity: ${capacity}`,
   };
 }
 
@@ -121,12 +122,22 @@ export function resizeProblem(input: AdmitInput, before: corev1.Pod): ResizeProb
     if (amount > capacity)
       return { reason: "Infeasible", message: `Node didn't have enough capacity: ${name}, requested: ${amount}, capacity: ${capacity}` };
   }
-  const lacking = lackingResource(input, grown);
+  const lacking = refusedUnderPressure(input) ?? resourceShortage(input, grown) ?? placementProblem(input);
   return lacking === undefined ? undefined : { reason: "Deferred", message: lacking.message };
 }
 
-function lackingResource(input: AdmitInput, wanted = podRequests(input.pod)): PodVerdict | undefined {
-  if (Object.keys(wanted).length === 0) return undefined;
+interface Shortage {
+  readonly name: string;
+  readonly amount: number;
+  readonly taken: number;
+  readonly capacity: number;
+}
+
+/** Each resource of which the node has less left than the pod asks for. */
+export function shortages(input: AdmitInput, wanted = podRequests(input.pod)): Shortage[] {
+  const pods = { name: "pods", amount: 1, taken: input.others.length, capacity: input.maxPods };
+  const found = pods.taken < pods.capacity ? [] : [pods];
+  if (Object.keys(wanted).length === 0) return found;
   const used: Record<string, number> = {};
   for (const other of input.others) {
     for (const [name, amount] of Object.entries(podRequests(other))) used[name] = (used[name] ?? 0) + amount;
@@ -140,14 +151,9 @@ function lackingResource(input: AdmitInput, wanted = podRequests(input.pod)): Po
     if (input.allocatable[name] === undefined && advertised === undefined) continue;
     const [amount, capacity] = [wanted[name] ?? 0, input.allocatable[name] ?? wholeUnits(advertised)];
     const taken = used[name] ?? 0;
-    if (amount > 0 && taken + amount > capacity) {
-      return {
-        reason: `OutOf${name}`,
-        message: `Node didn't have enough resource: ${name}, requested: ${amount}, used: ${taken}, capacity: ${capacity}`,
-      };
-    }
+    if (amount > 0 && taken + amount > capacity) found.push({ name, amount, taken, capacity });
   }
-  return undefined;
+  return found;
 }
 
 /** "example.com/gpu": not one of Kubernetes' own resources. */

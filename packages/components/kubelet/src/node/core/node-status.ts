@@ -20,7 +20,10 @@ export interface NodeFacts {
   readonly others?: Readonly<Record<string, string>>;
   /** Those of device plugins, whose unhealthy devices are not allocatable. */
   readonly devices?: Readonly<Record<"capacity" | "allocatable", Readonly<Record<string, string>>>> | undefined;
-  readonly system: Pick<corev1.NodeSystemInfo, "machineID" | "systemUUID" | "bootID" | "kernelVersion" | "osImage" | "architecture">;
+  readonly system: Pick<
+    corev1.NodeSystemInfo,
+    "machineID" | "systemUUID" | "bootID" | "kernelVersion" | "osImage" | "architecture" | "swap"
+  >;
   /** "containerd://1.6.20". */
   readonly containerRuntimeVersion: string;
   readonly kubeletVersion: string;
@@ -137,6 +140,7 @@ export function nodeStatus(facts: NodeFacts, health: NodeHealth, current: corev1
     ...(health.runtimeHandlers.length > 0 ? { runtimeHandlers: [...health.runtimeHandlers] } : {}),
     // Upstream's scheduler and api-server let pods use these only on nodes that say so.
     declaredFeatures: [
+      "ExtendWebSocketsToKubelet",
       "InPlacePodLevelResourcesVerticalScaling",
       "InPlacePodVerticalScalingInitContainers",
       "RestartAllContainersOnContainerExits",

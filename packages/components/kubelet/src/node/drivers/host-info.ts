@@ -42,7 +42,9 @@ async function readQuota(): Promise<number | undefined> {
 
 export async function readSystemInfo(): Promise<NodeFacts["system"]> {
   const osRelease = (await readText("/etc/os-release")) ?? "";
+  const capacity = await readSwapCapacity();
   return {
+    ...(capacity > 0 && { swap: { capacity } }),
     machineID: ((await readText("/etc/machine-id")) ?? "").trim(),
     systemUUID: ((await readText("/sys/class/dmi/id/product_uuid")) ?? "").trim(),
     bootID: ((await readText("/proc/sys/kernel/random/boot_id")) ?? "").trim(),
@@ -108,7 +110,10 @@ export async function readSwapBytes(canLimit: boolean, isLimited: boolean, logge
     if (isLimited) logger.warn("Swap is not limited: memory.swap.max needs cgroup v2");
     return undefined;
   }
-  if (!isLimited) return 0;
+  return isLimited ? readSwapCapacity() : 0;
+}
+
+async function readSwapCapacity(): Promise<number> {
   return Number(/^SwapTotal:\s+(\d+)/m.exec((await readText("/proc/meminfo")) ?? "")?.[1] ?? 0) * 1024;
 }
 

@@ -39,6 +39,7 @@ export function checkResolvConf(path: string): void {
 }
 
 /** Read for each pod: the file changes with the node's network. */
-export function readNodeDNS(path: string): DNSSettings {
+export function readNodeDNS(path: string): DNSSettings | undefined {
+  if (path === "") return undefined;
   return attempt(() => parseResolvConf(readFileSync(path, "utf8"))) ?? { servers: [], searches: [], options: [] };
 }

@@ -58,15 +58,15 @@ export function podConditions(input: ConditionsInput): corev1.PodCondition[] {
   ];
   return wanted.map((condition) => {
     const before = input.current.find((candidate) => candidate.type === condition.type);
-    const lastTransitionTime =
-      before?.status === condition.status && before.lastTransitionTime !== undefined && before.lastTransitionTime !== null
-        ? before.lastTransitionTime
-        : input.now;
+    // The conditions of a resize are always true. Their transition is a change of the reason.
+    const isResize = condition.type.startsWith("PodResize");
+    const isSame = before?.status === condition.status && (!isResize || before.reason === condition.reason);
+    const lastTransitionTime = (isSame ? before.lastTransitionTime : undefined) ?? input.now;
     const generation = condition.type === "AllContainersRestarting" ? undefined : input.pod.metadata?.generation;
     return {
       type: condition.type,
       status: condition.status,
-      lastProbeTime: null as never,
+      lastProbeTime: isResize ? lastTransitionTime : (null as never),
       lastTransitionTime,
       ...defined({ observedGeneration: generation, reason: condition.reason, message: condition.message }),
     };

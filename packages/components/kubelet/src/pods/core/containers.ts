@@ -65,8 +65,3 @@ export function shouldStart(pod: corev1.Pod, container: corev1.Container, latest
 export function restartsAfterKill(pod: corev1.Pod, container: corev1.Container): boolean {
   return (container.restartPolicy ?? pod.spec?.restartPolicy ?? "Always") !== "Never";
 }
-
-/** Whether any failure of this container may be followed by a restart: what decides if a changed sandbox is rebuilt. */
-export function restartsOnFailure(pod: corev1.Pod, container: corev1.Container): boolean {
-  return restartsAfterExit(pod, container, 1);
-}

@@ -1,6 +1,6 @@
 // Init containers and sidecars in their order (plan.ts, P2). Upstream: computeInitContainerActions.
 import type { corev1 } from "@lenj/proto/k8s";
-import type { ContainerRecord, SandboxRecord } from "../../cri/core/runtime-state.js";
+import { type ContainerRecord, latestContainer, type SandboxRecord } from "../../cri/core/runtime-state.js";
 import { isRestartableInit, restartsAfterExit } from "./containers.js";
 import { planContainer } from "./plan-container.js";
 import type { PlanDraft } from "./plan-draft.js";
@@ -33,7 +33,11 @@ export function planInitContainers(draft: PlanDraft, sandbox: SandboxRecord): In
     const outcome = planInit(draft, container, latest);
     if (outcome !== "finished") return outcome;
   }
-  return { done: true };
+  // While no container is alive, they wait for a last sidecar as they did at first.
+  const last = inits.at(-1);
+  if (last === undefined || !isRestartableInit(last)) return { done: true };
+  const isAlive = inSandbox.some(({ name, state }) => appNames.has(name) && (state === "running" || state === "created"));
+  return { done: isAlive || isStarted(draft, last, latestContainer(runtime, last.name)) };
 }
 
 function planSidecar(draft: PlanDraft, container: corev1.Container, latest: ContainerRecord | undefined): void {
@@ -56,7 +60,7 @@ function planInit(draft: PlanDraft, container: corev1.Container, latest: Contain
     case "running":
       return { done: false };
     case "exited":
-      if (latest.exitCode === 0) return "finished";
+      if (latest.exitCode === 0 && latest.reason !== "OOMKilled") return "finished";
       if (!restartsAfterExit(pod, container, latest.exitCode))
         return { done: false, failedBecause: `init container ${container.name} failed and is not to be restarted` };
       draft.wantStart("init", container, `it exited with ${latest.exitCode}`);

@@ -264,3 +264,22 @@ describe("planPod: sidecars", () => {
     expect(result.killPod).toEqual({ because: "no container is left to run" });
   });
 });
+
+it("restarts no container while none is alive and the last sidecar has not started again", () => {
+  const startedWith = (side: ReturnType<typeof record>): string[] =>
+    started(plan(pod({ initContainers: [sidecar] }), runtimeState(up, [exited("app", 1), side])));
+  expect([startedWith(exited("side", 1)), startedWith(record("side"))]).toEqual([["sidecar side"], ["app app"]]);
+});
+
+it("runs an init container again that ran out of memory, although it exited with 0", () => {
+  const runtime = runtimeState(up, [exited("init", 0, { reason: "OOMKilled" })]);
+  expect(started(plan(pod({ initContainers: [container("init")] }), runtime))).toEqual(["init init"]);
+});
+
+it("replaces a lost sandbox by the pod's policy, and also during a back-off", () => {
+  const [wanted, backoff] = [container("app", { restartPolicy: "Always" }), new Backoff()];
+  const lost = runtimeState([sandbox({ ready: false })], [exited("app", 1)]);
+  expect(plan(pod({ restartPolicy: "Never", containers: [wanted] }), lost).createSandbox).toBeUndefined();
+  backoff.next(backoffKey(pod({}), wanted), 0, 0);
+  expect(plan(pod({}), lost, {}, backoff)).toMatchObject({ createSandbox: { attempt: 1 }, start: [] });
+});

@@ -10,7 +10,7 @@
 // Source: kuberuntime computePodActions, KEP-753.
 import type { corev1 } from "@lenj/proto/k8s";
 import { latestContainer, type PodRuntimeState, type SandboxRecord } from "../../cri/core/runtime-state.js";
-import { isRestartableInit, restartsOnFailure, restartsPodAfterExit, shouldStart } from "./containers.js";
+import { isRestartableInit, restartsPodAfterExit } from "./containers.js";
 import { planContainer } from "./plan-container.js";
 import { PlanDraft, type PlanInput, type PodPlan, type ResetStep } from "./plan-draft.js";
 import { planInitContainers } from "./plan-init.js";
@@ -85,22 +85,14 @@ function planNewSandbox(draft: PlanDraft, attempt: number, because: string): Pod
   const leftovers =
     runtime.sandboxes.some((sandbox) => sandbox.ready) || runtime.containers.some((container) => container.state === "running");
   const killPod = leftovers || attempt > 0 ? { because } : undefined;
-  if (attempt > 0 && ranBefore && !containers.some((container) => restartsOnFailure(pod, container))) return draft.finish({ killPod });
-  const toStart = containers.filter((container) => {
-    const latest = latestContainer(runtime, container.name);
-    return !(latest?.state === "exited" && latest.exitCode === 0 && !shouldStart(pod, container, latest));
-  });
-  if (
-    toStart.length === 0 &&
-    inits.filter((container) => !isRestartableInit(container)).every((container) => hasSucceeded(runtime, container.name))
-  ) {
-    return draft.finish({ killPod: leftovers ? { because } : undefined });
-  }
+  if (attempt > 0 && ranBefore && pod.spec?.restartPolicy === "Never") return draft.finish({ killPod });
+  const toStart = containers.filter(
+    ({ name, restartPolicy = pod.spec?.restartPolicy }) => !(restartPolicy === "OnFailure" && hasSucceeded(runtime, name)),
+  );
+  if (toStart.length === 0) return draft.finish({ killPod: leftovers ? { because } : undefined });
   const first = inits[0];
   if (first !== undefined) draft.wantStart(isRestartableInit(first) ? "sidecar" : "init", first, "the sandbox is new");
   else for (const container of toStart) draft.wantStart("app", container, "the sandbox is new");
-  // A pod whose every start is held back waits without a sandbox.
-  if (draft.start.length === 0) return draft.finish({ killPod: leftovers ? { because } : undefined });
   return draft.finish({ killPod, createSandbox: { attempt, because } });
 }
 

@@ -116,6 +116,16 @@ describe("phase", () => {
     const wanted = pod({ restartPolicy });
     expect(statusOf(wanted, up(), { previous: statusOf(wanted, up(record("app"))) }).phase).toBe(phase);
   });
+  it.each([
+    [0, "Succeeded", undefined],
+    [143, "Failed", "Evicted"],
+  ])("after an eviction and exit code %d, is %s", (code, phase, reason) => {
+    const verdict = { reason: "Evicted", message: "low", disruption: "low" };
+    for (const stage of ["stopping", "stopped"] as const) {
+      const status = statusOf(pod({}), up(exited("app", code)), { stage, verdict });
+      expect([status.phase, status.reason, condition(status, "DisruptionTarget")?.status]).toEqual([phase, reason, "True"]);
+    }
+  });
   it("fails with the kubelet's verdict", () => {
     const status = statusOf(pod({}), up(exited("app", 0)), { stage: "stopped", verdict: { reason: "DeadlineExceeded", message: "late" } });
     expect([status.phase, status.reason]).toEqual(["Failed", "DeadlineExceeded"]);
@@ -327,4 +337,12 @@ describe("as upstream reports it", () => {
     const status = statusOf(wanted, up(exited("a", 1, { message: "x".repeat(4096) })));
     expect(status.containerStatuses?.[0]?.state?.terminated?.message).toHaveLength(3072);
   });
+});
+
+it("dates a pending resize from the last change of its reason", () => {
+  const pending = (reason: "Deferred" | "Infeasible", more: Partial<PodStatusInput>) =>
+    statusOf(pod({}), up(record("app")), { resize: { reason, message: "full" }, ...more });
+  const later = pending("Infeasible", { previous: pending("Deferred", {}), nowMs: 20_000 });
+  const time = "1970-01-01T00:00:20Z";
+  expect(condition(later, "PodResizePending")).toMatchObject({ lastProbeTime: time, lastTransitionTime: time });
 });

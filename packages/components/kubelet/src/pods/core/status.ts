@@ -12,6 +12,7 @@ import type { PodRuntimeState } from "../../cri/core/runtime-state.js";
 import { podConditions } from "./conditions.js";
 import { asTerminated, type ContainerStatusInput, containerStatus, type WaitingReason } from "./container-status.js";
 import { isRestartableInit } from "./containers.js";
+import { isStaticPod } from "./identity.js";
 import { inOrderOfNode } from "./network/address-order.js";
 import { isTerminalPhase, type PodPhase, podPhase } from "./phase.js";
 import type { AppliedResources, ResizeState } from "./resize.js";
@@ -84,7 +85,10 @@ export function podStatus(input: PodStatusInput): corev1.PodStatus {
 
   const terminalBefore = isTerminalPhase(previous.phase);
   const isStopped = input.stage === "stopped";
-  const ownPhase = input.verdict !== undefined ? "Failed" : podPhase(pod, initStatuses, statuses, isStopped);
+  // Only a deadline overrules the containers: an evicted pod has succeeded if they all exit with 0.
+  const natural = podPhase(pod, initStatuses, statuses, input.verdict === undefined ? isStopped : !isStaticPod(pod));
+  const ownPhase =
+    input.verdict === undefined || (natural === "Succeeded" && input.verdict.reason !== "DeadlineExceeded") ? natural : "Failed";
   const computed = terminalBefore ? (previous.phase as PodPhase) : ownPhase;
   const phase = reportedPhase(input, computed);
   const reached = isStopped || terminalBefore ? reachedContainers(pod, input.statusAtStop ?? previous, initStatuses) : undefined;
@@ -101,7 +105,8 @@ export function podStatus(input: PodStatusInput): corev1.PodStatus {
   // Controllers read the reason and DisruptionTarget as the pod's outcome, so both wait for the terminal phase. Upstream: mergePodStatus.
   const outcome = isTerminalPhase(phase) ? input.verdict : undefined;
   const verdict =
-    outcome ?? (terminalBefore && previous.reason !== undefined ? { reason: previous.reason, message: previous.message ?? "" } : undefined);
+    (phase === "Failed" ? outcome : undefined) ??
+    (terminalBefore && previous.reason !== undefined ? { reason: previous.reason, message: previous.message ?? "" } : undefined);
   return {
     ...(pod.metadata?.generation === undefined ? {} : { observedGeneration: pod.metadata.generation }),
     phase,

@@ -90,3 +90,8 @@ it("reports the name servers that do not fit", () => {
     "Nameserver limits were exceeded, some nameservers have been omitted, the applied nameserver line is: 1.0.0.1 1.0.0.2 1.0.0.3",
   ]);
 });
+
+it("sends a pod to loopback where the kubelet is told to use no resolv.conf", () => {
+  const input = { clusterDNS: [], clusterDomain: "", node: undefined, nodeIPs: ["10.0.0.1", "fd00::1"] };
+  expect(podDNS(pod({ dnsPolicy: "Default" }), input).dns).toEqual({ servers: ["127.0.0.1", "::1"], searches: ["."], options: [] });
+});

@@ -29,8 +29,9 @@ export function parseResolvConf(text: string): DNSSettings {
 export interface DNSInput {
   readonly clusterDNS: readonly string[];
   readonly clusterDomain: string;
-  /** The node's own settings. */
-  readonly node: DNSSettings;
+  /** The node's own settings. Undefined: the kubelet is told to use none, and pods ask loopback instead. */
+  readonly node: DNSSettings | undefined;
+  readonly nodeIPs?: readonly string[];
 }
 
 /** The pod's settings. `problem` and `omissions` are messages of Events: the policy could not be honoured, or a limit was exceeded. */
@@ -45,12 +46,13 @@ export function podDNS(
   else if (policy === "ClusterFirst" && input.clusterDNS.length > 0) {
     const domain = input.clusterDomain;
     const own = domain === "" ? [] : [`${podNamespace(pod)}.svc.${domain}`, `svc.${domain}`, domain];
-    dns = { servers: [...input.clusterDNS], searches: [...new Set([...own, ...input.node.searches])], options: ["ndots:5"] };
+    dns = { servers: [...input.clusterDNS], searches: [...new Set([...own, ...(input.node?.searches ?? [])])], options: ["ndots:5"] };
   } else {
     if (policy === "ClusterFirst") {
       problem = `pod: ${JSON.stringify(`${pod.metadata?.name}_${podNamespace(pod)}(${pod.metadata?.uid})`)}. kubelet does not have ClusterDNS IP configured and cannot create Pod using "ClusterFirst" policy. Falling back to "Default" policy.`;
     }
-    dns = { servers: [...input.node.servers], searches: [...input.node.searches], options: [...input.node.options] };
+    const servers = (input.nodeIPs ?? [""]).map((ip) => (ip.includes(":") ? "::1" : "127.0.0.1"));
+    dns = { ...(input.node ?? { servers, searches: ["."], options: [] }) };
   }
   const config = pod.spec?.dnsConfig;
   if (config !== undefined) {
