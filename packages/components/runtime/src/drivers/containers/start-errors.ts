@@ -4,6 +4,7 @@ import { execOfFound } from "../../core/launch/process-steps.js";
 import { LaunchError } from "../launcher/launcher.js";
 
 const enoent = 2;
+const einval = 22;
 
 /** With runc, a start has succeeded once the executable is found. If the kernel then refuses it, the process prints why and exits. */
 export function refusedExecutable(error: unknown): { readonly exitCode: number; readonly output: Buffer } | undefined {
@@ -22,6 +23,10 @@ export function describeExecError(error: LaunchError, command: string): string {
 }
 
 function describeCause({ call, errno, message }: LaunchError, command: string): string {
+  const [, source, target] = /^move_mount (\/.*) on (\/.*)$/.exec(call) ?? [];
+  // move_mount says EINVAL where mount says ENOTDIR: for a file on a directory, and the reverse.
+  if (source !== undefined)
+    return `error mounting "${source}" to rootfs at "${target}": ${errno === einval ? "not a directory" : formatErrno(errno)}`;
   if (!call.startsWith("execve")) return message;
   const subject = `exec: ${JSON.stringify(command)}`;
   if (!command.includes("/")) return `${subject}: executable file not found in $PATH`;

@@ -64,6 +64,17 @@ export function describeProcesses(node: () => ContractNode): void {
       expect(text).toBe("yes own a b=c\n/root\n/tmp");
     });
 
+    it("get a replacement for each byte of a variable that is not UTF-8", async () => {
+      const { text } = await node().output("echo $RAW", { envs: [{ key: "RAW", value: Buffer.of(0x61, 0xe2, 0x9c, 0x62) }] });
+      expect(text).toBe("a\ufffd\ufffdb");
+    });
+
+    it("fail by themselves when the kernel refuses an executable that was found", async () => {
+      const id = await node().start(await node().run(), ["true"], { envs: [{ key: "BIG", value: Buffer.alloc(200_000, "x") }] });
+      expect(await node().exited(id)).toMatchObject({ reason: "Error" });
+      expect(await node().log(id)).toMatch(/ stderr F exec \S*\/true: argument list too long/);
+    });
+
     it("stand in a working directory that is made for them", async () => {
       expect((await node().output("pwd", { workingDir: "/made/for/it" })).text).toBe("/made/for/it");
     });
@@ -124,6 +135,13 @@ export function describeProcesses(node: () => ContractNode): void {
       });
       expect(text.split("\n").filter((line) => line === "node" || line === "refused")).toEqual(["node", "refused"]);
       expect(node().inNode("cat", `${hostPath}/f`)).toBe("own\n");
+    });
+
+    it("cannot put a directory on a file", async () => {
+      const mounts = [{ containerPath: "/etc/passwd", hostPath: `${node().place.directory}/shared` }];
+      await expect(node().start(await node().run(), ["true"], { mounts })).rejects.toThrow(
+        /error mounting .* to rootfs at "\/etc\/passwd".*not a directory/,
+      );
     });
 
     it("follow the node's only where that is asked for", async () => {
