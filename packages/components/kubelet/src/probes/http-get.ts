@@ -86,6 +86,8 @@ async function getOnce(network: ProbeNetwork, { origin, path, headers: own }: Ho
   const port = given === "" ? (protocol === "https:" ? 443 : 80) : Number(given);
   const headers: readonly Header[] = own[0]?.[0] === "Host" ? own : [["Host", origin.slice(`${protocol}//`.length)], ...own];
   try {
+    const invalid = headers.find(([, value]) => /[^\t -~\x80-\uffff]/.test(value));
+    if (invalid !== undefined) throw new Error(`net/http: invalid header field value for "${invalid[0]}"`);
     return await network.get({ protocol, host, port, path, headers, signal });
   } catch (error) {
     const request = `Get ${JSON.stringify(origin + path)}`;

@@ -174,7 +174,7 @@ export class CRIClient implements ContainerRuntime, ImageService, RuntimeControl
   /** `timeoutSeconds` limits the command; the runtime then returns DEADLINE_EXCEEDED. */
   execSync(containerId: string, cmd: readonly string[], timeoutSeconds: number, limits?: CallLimits): Promise<wire.ExecSyncResponse> {
     const request = { containerId, cmd: [...cmd], timeout: BigInt(Math.ceil(timeoutSeconds)) };
-    const timeoutMs = timeoutSeconds === 0 ? defaultTimeoutMs * 10 : timeoutSeconds * 1000 + defaultTimeoutMs;
+    const timeoutMs = timeoutSeconds === 0 ? 0 : timeoutSeconds * 1000 + defaultTimeoutMs;
     return this.#call(runtimeMethods.execSync, request, { timeoutMs, ...limits });
   }
 

@@ -31,7 +31,9 @@ async function get(request: ProbeRequest): Promise<ProbeReply> {
   const { protocol, headers, ...target } = request;
   const socket = protocol === "https:" ? await handshake(request) : undefined;
   const connection: RequestOptions = socket === undefined ? { agent: false } : { createConnection: () => socket };
-  const response = await responseTo(requestHTTP({ ...target, ...connection, headers: headers.flat(), insecureHTTPParser: true }));
+  // Node.js writes each character of a header as one byte.
+  const raw = headers.flat().map((text) => Buffer.from(text).toString("latin1"));
+  const response = await responseTo(requestHTTP({ ...target, ...connection, headers: raw, insecureHTTPParser: true }));
   const head = { code: response.statusCode ?? 0, location: response.headers.location };
   try {
     return { ...head, body: (await readStart(response, bodyBytesMax - 1)).toString("utf8", 0, bodyBytesMax) };

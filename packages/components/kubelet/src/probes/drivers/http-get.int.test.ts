@@ -67,6 +67,15 @@ describe("HTTP probes", () => {
     });
   });
 
+  it("sends a header's value as UTF-8, and refuses a line break in it", async () => {
+    const ask = (value: string): Promise<ProbeOutcome> => {
+      const httpGet = { path: "/host", port, httpHeaders: [{ name: "X-Tenant", value }] };
+      return runProbe(hostNetwork, undefined as unknown as CRIClient, { httpGet }, target, 10_000);
+    };
+    expect((await ask("✓")).output).toBe(`127.0.0.1:${port} \xe2\x9c\x93`);
+    expect((await ask("a\n")).output).toContain('net/http: invalid header field value for "X-Tenant"');
+  });
+
   it("sends the path as it is written, and a repeated header twice", async () => {
     const httpHeaders = ["a", "b"].map((value) => ({ name: "x-role", value }));
     const { body } = await getHTTP(hostNetwork, { port, path: "/a/../raw", httpHeaders }, target, { timeoutMs: 0, userAgent: "t" });
