@@ -19,15 +19,17 @@ export function planEphemeralClaims({ object: pod, claimNamed }: ObservedPodVolu
   const { namespace, deletionTimestamp } = pod.metadata ?? {};
   if (deletionTimestamp !== undefined) return {};
   const actions: Action[] = [];
-  const problems: string[] = [];
+
   for (const { volume, claim, isEphemeral } of claimNamesOf(pod)) {
     const template = pod.spec?.volumes?.find((candidate) => candidate.name === volume)?.ephemeral?.volumeClaimTemplate;
     if (!isEphemeral || template === undefined) continue;
     const existing = claimNamed(claim);
     if (existing !== undefined) {
-      const problem = ownerProblem(existing, pod);
-      if (problem !== undefined) problems.push(`ephemeral volume ${volume}: ${problem}`);
-      continue;
+      const conflict = ownerProblem(existing, pod);
+      if (conflict === undefined) continue;
+      // The PVCs of later volumes wait.
+      const problem = `ephemeral volume ${volume}: ${conflict}`;
+      return { actions, problem, events: [{ type: "Warning", reason: "FailedBinding", message: problem }] };
     }
     const { labels, annotations } = template.metadata ?? {};
     const object: corev1.PersistentVolumeClaim = {
@@ -49,9 +51,7 @@ export function planEphemeralClaims({ object: pod, claimNamed }: ObservedPodVolu
       report,
     });
   }
-  const [problem] = problems;
-  if (problem === undefined) return { actions };
-  return { actions, problem, events: problems.map((message) => ({ type: "Warning", reason: "FailedBinding", message })) };
+  return { actions };
 }
 
 export function createEphemeralVolumeController(context: ControllerContext): Controller {

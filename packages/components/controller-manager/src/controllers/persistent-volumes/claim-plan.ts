@@ -4,6 +4,7 @@
 // PC2. A claim that was bound is never bound anew: its data would be somebody else's. It is Lost.
 // PC3. A claim is Bound only after its volume is.
 // Source: pkg/controller/volume/persistentvolume/pv_controller.go.
+
 import {
   bindCompleted,
   boundByController,
@@ -18,22 +19,14 @@ import { resources } from "@lenj/client";
 import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import { changed } from "../../core/changed.js";
+import { migratedProvisioners, planMigration } from "./migration.js";
 
+const BETA_CLASS = "volume.beta.kubernetes.io/storage-class";
 const BETA_PROVISIONER = "volume.beta.kubernetes.io/storage-provisioner";
 /** On a volume whose file system still has to grow. */
 const PRE_RESIZE_CAPACITY = "volume.alpha.kubernetes.io/pre-resize-capacity";
 /** The default of --pvclaimbinder-sync-period, at which a pending claim's event is repeated. */
 const RESYNC_MS = 15_000;
-/** The CSI drivers that replace in-tree provisioners. Source: staging/csi-translation-lib. */
-const migratedProvisioners: ReadonlyMap<string, string> = new Map([
-  ["kubernetes.io/aws-ebs", "ebs.csi.aws.com"],
-  ["kubernetes.io/azure-disk", "disk.csi.azure.com"],
-  ["kubernetes.io/azure-file", "file.csi.azure.com"],
-  ["kubernetes.io/cinder", "cinder.csi.openstack.org"],
-  ["kubernetes.io/gce-pd", "pd.csi.storage.gke.io"],
-  ["kubernetes.io/portworx-volume", "pxd.portworx.com"],
-  ["kubernetes.io/vsphere-volume", "csi.vsphere.vmware.com"],
-]);
 
 export interface ObservedClaim {
   readonly object: corev1.PersistentVolumeClaim;
@@ -51,6 +44,9 @@ type Volume = corev1.PersistentVolume;
 export function planClaim(observed: ObservedClaim): Plan {
   const { object: claim, volumes } = observed;
   const { metadata, spec } = claim;
+  const { [storageProvisioner]: named = metadata?.annotations?.[BETA_PROVISIONER] } = metadata?.annotations ?? {};
+  const migration = planMigration(resources.persistentVolumeClaims, claim, named);
+  if (migration !== undefined) return migration;
   const volume = volumes.find((candidate) => candidate.metadata?.name === spec?.volumeName);
   if (metadata?.annotations?.[bindCompleted] !== undefined) return planBound(claim, volume);
   if (!spec?.volumeName) return planUnbound(observed);
@@ -87,7 +83,7 @@ function planUnbound({ object: claim, volumes, classNamed, defaultClass, waiting
   const isSchedulers = storageClass?.volumeBindingMode === "WaitForFirstConsumer";
   const volume = findVolume(claim, isSchedulers ? volumes.filter((candidate) => isReservedFor(candidate, claim)) : volumes);
   if (volume !== undefined) return bind(claim, volume);
-  if (claim.spec?.storageClassName === undefined && className === "" && defaultClass !== undefined) {
+  if (claim.spec?.storageClassName === undefined && annotations[BETA_CLASS] === undefined && defaultClass !== undefined) {
     const because = "it has no StorageClass, and there is now a default one";
     return { actions: [changeClaim(claim, { spec: { storageClassName: defaultClass } }, because)] };
   }
@@ -112,12 +108,23 @@ function planUnbound({ object: claim, volumes, classNamed, defaultClass, waiting
 
 function planProvisioning(claim: Claim, named: string): Plan {
   const provisioner = migratedProvisioners.get(named) ?? named;
-  if (provisioner.startsWith("kubernetes.io/"))
-    return pending(claim, warning("ProvisioningFailed", `no volume plugin matched name: ${provisioner}`));
+  const isHostPath = provisioner === "kubernetes.io/host-path";
+  if (provisioner.startsWith("kubernetes.io/") && !isHostPath) {
+    const isKnown = provisioner === "kubernetes.io/nfs";
+    return pending(
+      claim,
+      warning("ProvisioningFailed", isKnown ? "no provisionable volume plugin matched" : `no volume plugin matched name: ${provisioner}`),
+    );
+  }
   if (claim.metadata?.annotations?.[storageProvisioner] !== provisioner) {
     const body = { metadata: { annotations: { [storageProvisioner]: provisioner, [BETA_PROVISIONER]: provisioner } } };
     return { actions: [changeClaim(claim, body, "no volume matches, so the provisioner of its StorageClass must create one")] };
   }
+  if (isHostPath)
+    return pending(
+      claim,
+      warning("ProvisioningFailed", `Failed to create provisioner: provisioning in volume plugin "${provisioner}" is disabled`),
+    );
   return pending(claim, {
     type: "Normal",
     reason: "ExternalProvisioning",

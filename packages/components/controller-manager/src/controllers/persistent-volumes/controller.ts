@@ -95,7 +95,8 @@ export function createPersistentVolumeBinder(context: ControllerContext): Contro
       if (object === undefined) return undefined;
       const recycling = (): Recycling => ({
         recycler: pods.lister.get("default", RECYCLER_PREFIX + name),
-        users: usersOf(object.spec?.claimRef),
+        // The pods of a new PVC with the same name do not use this volume.
+        users: claims.lister.getByKey(claimNameOf(object)) === undefined ? usersOf(object.spec?.claimRef) : [],
       });
       return { object, claim: await claimOf(object, signal), recycling };
     },

@@ -7,6 +7,7 @@ import { resources } from "@lenj/client";
 import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
 import { changed } from "../../core/changed.js";
+import { migratedTo, planMigration } from "./migration.js";
 import { planRecycling, type Recycling } from "./recycler.js";
 
 export interface ObservedVolume {
@@ -20,18 +21,21 @@ export function planVolume({ object: volume, claim, recycling }: ObservedVolume)
   const { metadata, spec, status } = volume;
   const inPhase = (phase: corev1.PersistentVolumePhase, message?: string, events: readonly PlannedEvent[] = []): Plan =>
     status?.phase === phase ? {} : { status: () => ({ phase, message }), outcomeEvents: events };
+  const provisioner = metadata?.annotations?.[provisionedBy];
+  const migration = planMigration(resources.persistentVolumes, volume, provisioner);
+  if (migration !== undefined) return migration;
   // Without the uid it is only reserved.
   if (!spec?.claimRef?.uid) return inPhase("Available");
-  const isProvisioned = metadata?.annotations?.[provisionedBy] !== undefined;
+
   const isUnwanted = claim?.spec?.volumeName !== undefined && claim.spec.volumeName !== metadata?.name;
   if (claim !== undefined && !isUnwanted) return claim.spec?.volumeName ? inPhase("Bound") : { events: modeMismatch(volume, claim) };
-  if (isUnwanted && !(isProvisioned && spec.persistentVolumeReclaimPolicy === "Delete"))
+  if (isUnwanted && !(provisioner !== undefined && spec.persistentVolumeReclaimPolicy === "Delete"))
     return { actions: [unbinding(volume, `its PVC is bound to the volume ${claim?.spec?.volumeName ?? ""}`)] };
   if (status?.phase !== "Released" && status?.phase !== "Failed") return inPhase("Released");
   const policy = spec.persistentVolumeReclaimPolicy ?? "Retain";
   // A storage driver deletes its volumes, whoever made them.
-  const hasDeleter = policy === "Delete" && (isProvisioned || spec.csi !== undefined);
-  if (policy === "Retain" || hasDeleter) return {};
+  const hasDeleter = policy === "Delete" && (provisioner ? !provisioner.startsWith("kubernetes.io/") : spec.csi !== undefined);
+  if (policy === "Retain" || hasDeleter || metadata?.annotations?.[migratedTo]) return {};
   const fail = (reason: string, message: string): Plan => inPhase("Failed", message, [{ type: "Warning", reason, message }]);
   if (policy === "Recycle")
     return planRecycling(volume, recycling(), unbinding(volume, "it was recycled"), (message) => fail("VolumeFailedRecycle", message));
@@ -57,6 +61,8 @@ function unbinding(volume: corev1.PersistentVolume, because: string): Action {
  * node keeps the data. Source: pkg/volume/hostpath.
  */
 function deletionProblem({ metadata, spec }: corev1.PersistentVolume): string | undefined {
+  const provisioner = metadata?.annotations?.[provisionedBy];
+  if (provisioner && provisioner !== "kubernetes.io/host-path") return `no volume plugin matched name: ${provisioner}`;
   const path = spec?.hostPath?.path;
   if (path !== undefined)
     return /\/tmp\/.+/.test(path) ? undefined : `host_path deleter only supports /tmp/.+ but received provided ${path}`;

@@ -60,6 +60,27 @@ async function attach({ client, pass }: TestCluster): Promise<void> {
 }
 
 describe("attach and detach controller", () => {
+  it("tells the pods after two minutes that no attacher has responded", async () => {
+    const cluster = await start();
+    await cluster.pass(110_000);
+    expect(events(cluster)).toEqual([]);
+    await cluster.pass(20_000);
+    expect(events(cluster)).toEqual(["FailedAttachVolume"]);
+    await cluster.close();
+  });
+
+  it("keeps a volume in the node's status while the node still uses it", async () => {
+    const cluster = await start();
+    await cluster.pass(1_000);
+    await attach(cluster);
+    const body = { status: { volumesInUse: [disk] } };
+    await cluster.client.patch(resources.nodes, { name: "n1" }, { type: "merge", body }, { subresource: "status" });
+    await cluster.client.delete(resources.pods, key("a"), { gracePeriodSeconds: 0 });
+    await cluster.pass(10_000);
+    expect(cluster.client.objects<corev1.Node>(resources.nodes)[0]?.status?.volumesAttached).toMatchObject([{ name: disk }]);
+    await cluster.close();
+  });
+
   it("leaves attachments alone that somebody else made", async () => {
     const cluster = await start();
     const spec = { attacher: "disk.example.com", nodeName: "n1", source: { persistentVolumeName: "gone" } };
@@ -73,11 +94,16 @@ describe("attach and detach controller", () => {
     ["1.34", "Multi-Attach error"],
     ["1.36", "Waiting for detach"],
   ])("in %s tells a pod whose volume is on another node: %s", async (release, title) => {
-    const { client, pass, close } = await start({}, release);
+    const cluster = await start({}, release);
+    const { client, pass, close } = cluster;
     await pass(1_000);
     await client.create(resources.pods, pod("b", "n2"));
     await pass(1_000);
-    expect(client.objects(resources.events)).toMatchObject([{ message: `${title} for volume "pv" Volume is already used by pod(s) a` }]);
+    expect(events(cluster)).toEqual([]);
+    await attach(cluster);
+    expect(client.objects<corev1.Event>(resources.events).filter(({ type }) => type === "Warning")).toMatchObject([
+      { message: `${title} for volume "pv" Volume is already used by pod(s) a` },
+    ]);
     await close();
   });
 

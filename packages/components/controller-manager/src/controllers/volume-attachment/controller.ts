@@ -9,6 +9,7 @@ import type { Controller, ControllerContext } from "../../controller-context.js"
 import { addNodeIndex } from "../../observe/index-names.js";
 import { AttachmentLedger } from "./ledger.js";
 import {
+  ATTACH_TIMEOUT_MS,
   DETACH_AFTER_MS,
   findUnwanted,
   isOutOfService,
@@ -87,16 +88,25 @@ export function createVolumeAttachmentController(context: ControllerContext): Co
       .sort();
   }
 
+  function isBusy(volume: corev1.PersistentVolume): boolean {
+    const hasSettled = ({ metadata, status }: storagev1.VolumeAttachment): boolean => {
+      const since = metadata?.deletionTimestamp ?? metadata?.creationTimestamp ?? "";
+      const outcome = metadata?.deletionTimestamp === undefined ? status?.attached || status?.attachError : status?.detachError;
+      return Boolean(outcome) || clock.wallMs() - Date.parse(since) >= ATTACH_TIMEOUT_MS;
+    };
+    return volume.spec?.csi !== undefined && !attachments.lister.byIndex(BY_VOLUME, objectName(volume)).some(hasSettled);
+  }
+
   function observe(name: string): ObservedNodeVolumes | undefined {
     const node = nodes.lister.getByKey(name) ?? lost.get(name);
     const users = node?.metadata?.annotations?.[MANAGED] === undefined ? [] : [...usersOn(name)];
-    const wanted = users.map(([volume, its]) => ({ volume, pods: its, blockedBy: findBlockers(volume, name) }));
+    const wanted = users.map(([volume, its]) => ({ volume, pods: its, blockedBy: findBlockers(volume, name), isBusy: isBusy(volume) }));
     const state = { object: node ?? { metadata: { name } }, wanted, attachments: attachments.lister.byIndex(BY_NODE, name) };
     const history = ledger.record(name, {
       promised: wanted.flatMap(({ volume, blockedBy }) => (blockedBy === undefined ? [uniqueName(volume)] : [])),
       unwanted: findUnwanted(state),
-      waiting: wanted.flatMap(({ volume, pods: its, blockedBy }) =>
-        blockedBy === undefined ? [] : its.map((pod) => waitKey(pod, volume)),
+      waiting: wanted.flatMap(({ volume, pods: its, blockedBy, isBusy }) =>
+        blockedBy === undefined ? [] : its.map((pod) => waitKey(pod, volume) + (isBusy ? " busy" : "")),
       ),
     });
     if (wanted.length === 0 && [...history.unwantedMs.values()].every((ms) => ms >= DETACH_AFTER_MS)) lost.delete(name);
@@ -105,6 +115,7 @@ export function createVolumeAttachmentController(context: ControllerContext): Co
       ...state,
       ...history,
       emulation: context.emulation,
+      nowMs: clock.wallMs(),
       isGone: nodes.lister.getByKey(name) === undefined,
       volumeOf: ({ spec }) => volumes.lister.get(undefined, spec.source.persistentVolumeName ?? ""),
     };

@@ -20,6 +20,8 @@ const OUT_OF_SERVICE = "node.kubernetes.io/out-of-service";
 export const DETACH_AFTER_MS = 360_000;
 /** Between two reconciles of a node that waits for another's volume, if no event comes first. */
 const BUSY_RETRY_MS = 10_000;
+/** How long an attacher may stay silent before the pods are told. */
+export const ATTACH_TIMEOUT_MS = 120_000;
 
 export interface WantedVolume {
   readonly volume: corev1.PersistentVolume;
@@ -27,6 +29,8 @@ export interface WantedVolume {
   readonly pods: readonly corev1.Pod[];
   /** VA1. Defined if another node has the volume: the names of the pods that use it there. */
   readonly blockedBy: readonly string[] | undefined;
+  /** Its attacher is attaching or detaching it. Pods that are blocked are told only afterwards. */
+  readonly isBusy: boolean;
 }
 
 export interface NodeVolumes {
@@ -38,6 +42,7 @@ export interface NodeVolumes {
 
 export interface ObservedNodeVolumes extends NodeVolumes, NodeHistory {
   readonly isGone: boolean;
+  readonly nowMs: number;
   readonly emulation: Emulation;
   /** Undefined: it is gone. */
   readonly volumeOf: (attachment: storagev1.VolumeAttachment) => corev1.PersistentVolume | undefined;
@@ -73,23 +78,37 @@ export function planAttachments(observed: ObservedNodeVolumes): Plan {
   const missing = granted.filter((one) => !isFolder(one) && !byName.has(attachmentNameOf(one.volume, node)));
   const attached = granted.filter((one) => isFolder(one) || byName.get(attachmentNameOf(one.volume, node))?.status?.attached === true);
   const fresh = attached.filter(({ volume }) => !isGone && !reportedBy(node).includes(uniqueName(volume)));
+  const waitedMs = ({ volume }: WantedVolume): number => {
+    const created = byName.get(attachmentNameOf(volume, node))?.metadata?.creationTimestamp;
+    return created === undefined ? 0 : observed.nowMs - Date.parse(created);
+  };
+  // A volume stays in the node's status until it is detached.
+  const lingering = keptNames.flatMap((name) => {
+    const attachment = byName.get(name);
+    const volume = attachment?.status?.attached === true ? observed.volumeOf(attachment) : undefined;
+    return isFolderName(name) ? name : volume === undefined ? [] : uniqueName(volume);
+  });
   const waitsMs = [
+    ...granted.filter((one) => !attached.includes(one)).map((one) => ATTACH_TIMEOUT_MS - (Math.max(waitedMs(one), 0) % ATTACH_TIMEOUT_MS)),
     ...(granted.length < wanted.length ? [BUSY_RETRY_MS] : []),
     ...(isReady(node) ? [] : kept.map(([, forMs]) => DETACH_AFTER_MS - forMs)),
   ];
   return {
     actions: [
+      ...(isGone ? [] : report(node, [...attached.map(({ volume }) => uniqueName(volume)), ...lingering])),
       ...idle.map(
         (object): Action => ({ verb: "delete", resource: resources.volumeAttachments, object, because: "no pod of the node uses it" }),
       ),
       ...missing.map(({ volume }) => attach(volume, node)),
-      ...(isGone ? [] : report(node, [...attached.map(({ volume }) => uniqueName(volume)), ...keptNames.filter(isFolderName)])),
     ],
-    events: wanted.flatMap(({ volume, pods, blockedBy }) =>
-      blockedBy === undefined
-        ? attachFailures(pods, volume, byName.get(attachmentNameOf(volume, node)))
-        : pods.filter((pod) => !known.has(waitKey(pod, volume))).map((pod) => multiAttach(pod, volume, blockedBy, observed.emulation)),
-    ),
+    events: wanted.flatMap((one) => {
+      const { volume, pods, blockedBy } = one;
+      return blockedBy === undefined
+        ? attachFailures(pods, volume, byName.get(attachmentNameOf(volume, node)), waitedMs(one) >= ATTACH_TIMEOUT_MS)
+        : pods
+            .filter((pod) => !one.isBusy && !known.has(waitKey(pod, volume)))
+            .map((pod) => multiAttach(pod, volume, blockedBy, observed.emulation));
+    }),
     outcomeEvents: fresh.flatMap(({ volume, pods }) =>
       pods.map((pod) =>
         about(
@@ -148,15 +167,20 @@ function report(node: corev1.Node, names: readonly string[]): Action[] {
   return [{ verb: "patch", type: "merge", subresource: "status", resource: resources.nodes, object: node, body, because }];
 }
 
-/** What the driver's attacher has reported. */
+/** What the driver's attacher has reported, or that it has not. */
 function attachFailures(
   pods: readonly corev1.Pod[],
   volume: corev1.PersistentVolume,
   attachment: storagev1.VolumeAttachment | undefined,
+  isOverdue: boolean,
 ): PlannedEvent[] {
   const { attached, attachError } = attachment?.status ?? {};
-  if (attached === true || attachError === undefined) return [];
-  const message = `AttachVolume.Attach failed for volume ${JSON.stringify(volume.metadata?.name)} : ${attachError.message ?? ""}`;
+  if (attached === true || (attachError === undefined && !isOverdue)) return [];
+  const { driver, volumeHandle } = volume.spec?.csi ?? {};
+  const cause = attachError ?? {
+    message: `timed out waiting for external-attacher of ${driver} CSI driver to attach volume ${volumeHandle}`,
+  };
+  const message = `AttachVolume.Attach failed for volume ${JSON.stringify(volume.metadata?.name)} : ${cause.message ?? ""}`;
   return pods.map((pod) => about(pod, "Warning", "FailedAttachVolume", message));
 }
 
