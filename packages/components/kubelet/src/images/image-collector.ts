@@ -28,26 +28,31 @@ export class ImageCollector {
   /** By image ID. */
   readonly #known = new Map<string, { readonly firstSeenMs: number; lastUsedMs: number }>();
 
+  #hasFailed = false;
+
   constructor(readonly options: ImageCollectorOptions) {}
 
   /** Records which images are in use, and removes others if disk usage exceeds the policy. Returns true if any were removed. */
   async onListed(images: readonly cri.Image[], signal: AbortSignal): Promise<boolean> {
     const uses = this.#note(images);
     const { meter, policy, warnNode } = this.options;
+    if (policy.highThresholdPercent === 100) return false;
     const { nodefsCapacityBytes: capacityBytes, nodefsAvailableBytes: availableBytes } = await meter.supply();
     const chosen = planImageGC(uses, { capacityBytes, availableBytes }, policy, this.options.clock.monotonicMs());
     const usedPercent = capacityBytes === 0 ? 0 : 100 - Math.floor((availableBytes * 100) / capacityBytes);
     const freedBytes = chosen.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
-    if (
+    const isFailure =
       usedPercent >= policy.highThresholdPercent &&
-      (availableBytes + freedBytes) * 100 < capacityBytes * (100 - policy.lowThresholdPercent)
-    )
-      warnNode(
-        "FreeDiskSpaceFailed",
-        `Insufficient free disk space on the node's image filesystem (${usedPercent}% of ${(capacityBytes / 2 ** 30).toFixed(1)} GiB used). ` +
-          `Failed to free sufficient space by deleting unused images (freed ${freedBytes} bytes). ` +
-          "Investigate disk usage, as it could be used by active images, logs, volumes, or other data.",
-      );
+      (availableBytes + freedBytes) * 100 < capacityBytes * (100 - policy.lowThresholdPercent);
+    if (isFailure) {
+      const message =
+        `Insufficient free disk space on the node's image filesystem (${usedPercent}% of ${formatSize(capacityBytes)} used). ` +
+        `Failed to free sufficient space by deleting unused images (freed ${freedBytes} bytes). ` +
+        "Investigate disk usage, as it could be used by active images, logs, volumes, or other data.";
+      warnNode("FreeDiskSpaceFailed", message);
+      if (this.#hasFailed) warnNode("ImageGCFailed", message);
+    }
+    this.#hasFailed = isFailure;
     return this.#remove(chosen, signal);
   }
 
@@ -99,4 +104,9 @@ export class ImageCollector {
     }
     return chosen.length > 0;
   }
+}
+
+function formatSize(bytes: number): string {
+  const power = Math.min(Math.max(Math.floor(Math.log2(bytes) / 10), 1), 4);
+  return `${(bytes / 1024 ** power).toFixed(1)} ${" KMGT"[power]}iB`;
 }

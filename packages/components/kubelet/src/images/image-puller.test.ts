@@ -14,7 +14,10 @@ it("keeps an image whose pull with a secret was interrupted from pods without on
     clock,
     random: new SeededRandom(1),
     serialize: true,
-    objects: { getAll: async () => new Map([["login", { metadata: { name: "login" }, data: { ".dockerconfigjson": login } }]]) } as never,
+    objects: {
+      getAll: async () =>
+        new Map([["login", { metadata: { name: "login" }, type: "kubernetes.io/dockerconfigjson", data: { ".dockerconfigjson": login } }]]),
+    } as never,
     records: {
       read: async () => undefined,
       keepOnly: async () => undefined,
@@ -111,4 +114,27 @@ it("names the image of a failed pull as the pod does, in the runtime's words, an
   expect(await ensure()).toEqual({ reason: "ErrImagePull", message: "denied" });
   expect(await ensure()).toMatchObject({ reason: "ImagePullBackOff" });
   expect(messages).toEqual(['Pulling image "web"', 'Failed to pull image "web": denied', 'Back-off pulling image "web"']);
+});
+
+it.each([
+  ["kubernetes.io/dockerconfigjson", "[denied to b, denied to a]"],
+  ["Opaque", "denied to undefined"],
+])("with a pull secret of the type %s fails with %s", async (type, message) => {
+  const auths = { "example.com": { username: "a" }, "example.com/web": { username: "b" } };
+  const secret = { type, data: { ".dockerconfigjson": btoa(JSON.stringify({ auths })) } };
+  const puller = new ImagePuller({
+    clock: new ManualClock(),
+    random: new SeededRandom(1),
+    serialize: true,
+    objects: { getAll: async () => new Map([["login", secret]]) } as never,
+    records: { wasBegun: async () => true } as never,
+    cri: {
+      imageStatus: async () => undefined,
+      pullImage: (_: string, auth?: { username: string }) => Promise.reject({ code: 2, details: `denied to ${auth?.username}` }),
+    } as never,
+  });
+  const wanted = { pod: pod({ imagePullSecrets: [{ name: "login" }] }), container: container("app", { image: "example.com/web" }) };
+  expect(await puller.ensure({ ...wanted, sandboxConfig: {}, event: () => {}, signal: new AbortController().signal })).toMatchObject({
+    message,
+  });
 });

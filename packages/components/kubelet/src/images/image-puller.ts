@@ -8,7 +8,7 @@
 // M5. The first start of a container after a snapshot is restored uses the image that it ran then, whatever its tag points to.
 
 import { formatTime } from "@lenj/apimachinery";
-import type { Clock, Random } from "@lenj/base";
+import { type Clock, formatDurationNs, type Random } from "@lenj/base";
 import { decodeBase64, decodeUTF8 } from "@lenj/base/bytes";
 import { createHash } from "@lenj/base/hash";
 import { resources } from "@lenj/client";
@@ -183,7 +183,8 @@ export class ImagePuller implements PodImages {
     const record = await records.read(id);
     if (record === undefined && !(await records.wasBegun(image))) return true;
     if (mayUseImage(record, image, [])) return true;
-    const credentials = await this.#credentials(image, input.pod, input.signal);
+    // The pull that follows reports why the secrets cannot be read.
+    const credentials = await this.#credentials(image, input.pod, input.signal).catch(() => []);
     return mayUseImage(
       record,
       image,
@@ -221,16 +222,17 @@ export class ImagePuller implements PodImages {
     const ofNode = pullCredentials(image, (await this.options.nodeCredentials?.(image)) ?? [], decodeBase64Text);
     const credentials = [...secrets, ...ofNode.map((credential) => ({ ...credential, secret: undefined }))];
     if (credentials.length === 0) return { id: await cri.pullImage(image, undefined, sandboxConfig, { signal }), secret: undefined };
-    let failure: unknown;
+    const failures = new Set<string>();
     for (const { username, password, secret } of credentials) {
       try {
         return { id: await cri.pullImage(image, { username, password }, sandboxConfig, { signal }), secret };
       } catch (error) {
         if (input.signal.aborted) throw error;
-        failure = error;
+        failures.add(describePullError(error));
       }
     }
-    throw failure;
+    const text = [...failures].join(", ");
+    throw new Error(failures.size > 1 ? `[${text}]` : text);
   }
 
   async #credentials(image: string, pod: corev1.Pod, signal: AbortSignal): Promise<SecretCredential[]> {
@@ -240,8 +242,8 @@ export class ImagePuller implements PodImages {
     if (names.length === 0) return [];
     const secrets = await this.options.objects.getAll<corev1.Secret>(resources.secrets, podNamespace(pod), names, signal, pod);
     const configs = [...secrets.values()].flatMap((secret) => {
-      const data = secret.data?.[".dockerconfigjson"] ?? secret.data?.[".dockercfg"];
-      return data === undefined ? [] : [{ text: decodeBase64Text(data), metadata: secret.metadata ?? {} }];
+      const text = dockerConfigOf(secret);
+      return text === undefined ? [] : [{ text, metadata: secret.metadata ?? {} }];
     });
     const texts = configs.map(({ text }) => text);
     return pullCredentials(image, texts, decodeBase64Text).map((credential) => {
@@ -270,6 +272,13 @@ const isCopyOf = ({ digest }: PreloadedImage, image: wire.Image | undefined): bo
 
 const decodeBase64Text = (text: string): string => decodeUTF8(decodeBase64(text));
 
+/** Only a Secret of one of the two types for registries counts. */
+function dockerConfigOf({ type, data = {} }: corev1.Secret): string | undefined {
+  const { ".dockerconfigjson": current, ".dockercfg": legacy } = data;
+  if (type === "kubernetes.io/dockerconfigjson" && current) return decodeBase64Text(current);
+  return type === "kubernetes.io/dockercfg" && legacy ? `{"auths":${decodeBase64Text(legacy)}}` : undefined;
+}
+
 function hashCredential({ username, password, email }: RegistryCredential): string {
   return createHash("sha256").update(JSON.stringify({ username, password, email })).digest("hex");
 }
@@ -280,5 +289,5 @@ function toPulled(image: wire.Image): PulledImage {
 
 /** Go's text of a span with millisecond precision: "1.234s", "76ms". */
 function formatSpan(ms: number): string {
-  return ms < 1000 ? `${Math.round(ms)}ms` : `${Number((ms / 1000).toFixed(3))}s`;
+  return formatDurationNs(BigInt(Math.floor(ms)) * 1_000_000n);
 }

@@ -11,6 +11,11 @@ describe("withDefaultTag", () => {
   it.each([
     ["Busybox", "repository name (library/Busybox) must be lowercase"],
     ["a b", "invalid reference format"],
+    ["a".repeat(64), "cannot specify 64-byte hexadecimal strings"],
+    [`a@sha256:${"0".repeat(63)}`, "invalid checksum digest length"],
+    [`a@sha256:${"A".repeat(64)}`, "invalid checksum digest format"],
+    [`a@md5:${"0".repeat(32)}`, "unsupported digest algorithm"],
+    [`a.io/${"z".repeat(256)}`, "must not be more than 255 characters"],
     [":1", "invalid reference format"],
   ])("refuses %s: %s", (name, why) => {
     expect(() => withDefaultTag(name)).toThrow(`couldn't parse image name ${JSON.stringify(name)}: `);
@@ -28,6 +33,7 @@ it.each([
   ["busybox", "docker.io"],
   ["library/busybox", "docker.io"],
   ["localhost/a", "localhost"],
+  ["index.docker.io/a/b", "docker.io"],
   ["quay.io/a/b", "quay.io"],
 ])("registry of %s is %s", (name, registry) => expect(registryOf(name)).toBe(registry));
 
@@ -43,12 +49,17 @@ describe("pullCredentials", () => {
     ["busybox", { "https://index.docker.io/v1/": user("hub") }, ["hub:p"]],
     ["reg.example.com/x", { "*.example.com": user("glob") }, ["glob:p"]],
     ["a.reg.example.com/x", { "*.example.com": user("glob") }, []],
-    ["quay.io/ab", { "quay.io/a": user("other") }, []],
+    ["quay.io/ab", { "quay.io/a": user("prefix") }, ["prefix:p"]],
+    ["quay.io/a/b", { "https://quay.io/v2/a": user("versioned"), "quay.io/v2": user("no") }, ["versioned:p"]],
+    ["quay.io:5000/a", { "quay.*": user("no"), "quay.io:5000": { Username: "capital", Password: "p" } }, ["capital:p"]],
+    ["busybox", { "registry-1.docker.io": user("no") }, []],
+    ["busybox", { "docker.io/library": user("library"), "index.docker.io": user("fallback") }, ["library:p"]],
   ])("%s", (image, auths, credentials) => expect(found(image, auths)).toEqual(credentials));
 
-  it("reads the encoded form, and passes by what is no configuration", () => {
+  it("reads the encoded form, and fails for a malformed entry of any registry", () => {
     expect(found("quay.io/a", { "quay.io": { auth: Buffer.from("u:p:q").toString("base64") } })).toEqual(["u:p:q"]);
-    expect(pullCredentials("quay.io/a", ["not json"], decode)).toEqual([]);
+    expect(() => found("quay.io/a", { "other.io": { auth: btoa("token") } })).toThrow("unable to parse auth field");
+    expect(pullCredentials("quay.io/a", [JSON.stringify({ "quay.io": user("bare") })], decode)).toEqual([]);
   });
 });
 

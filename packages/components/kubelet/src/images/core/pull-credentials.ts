@@ -1,5 +1,6 @@
 // Credentials from image pull secrets. Upstream: pkg/credentialprovider.
-import { registryOf } from "./image-name.js";
+import { compareStrings } from "@lenj/base";
+import { qualifiedName } from "./image-name.js";
 
 export interface RegistryCredential {
   readonly username: string;
@@ -9,76 +10,55 @@ export interface RegistryCredential {
   readonly config: number;
 }
 
-interface DockerAuth {
-  readonly username?: string;
-  readonly password?: string;
-  readonly email?: string;
-  /** base64 of "user:password". */
-  readonly auth?: string;
-}
+/** The entries under this key are used for Docker Hub if no other matches. */
+const hubKey = "index.docker.io";
 
 /**
- * Credentials for `image` in the texts of docker config files (`.dockerconfigjson`, or the older `.dockercfg`), most
- * specific entry first. Texts that are not JSON are skipped, as upstream does: the pull is then tried without.
+ * Credentials for `image` in the texts of docker config files, most specific entry first.
+ * Throws Error if any entry is malformed, whichever registry it is for.
  */
 export function pullCredentials(image: string, configs: readonly string[], decodeBase64: (text: string) => string): RegistryCredential[] {
-  const found: { specificity: number; credential: RegistryCredential }[] = [];
-  for (const [config, text] of configs.entries()) {
-    for (const [registry, auth] of authEntries(text)) {
-      const key = registry
-        .replace(/^https?:\/\//, "")
-        .replace(/\/v[12]\/?$/, "")
-        .replace(/\/$/, "");
-      if (!isForImage(key, image)) continue;
-      const credential = credentialOf(auth, decodeBase64);
-      if (credential === undefined) continue;
-      found.push({
-        specificity: key.length,
-        credential: { ...credential, ...(auth.email === undefined ? {} : { email: auth.email }), config },
-      });
-    }
-  }
-  return found.sort((left, right) => right.specificity - left.specificity).map((entry) => entry.credential);
-}
-
-function authEntries(text: string): [string, DockerAuth][] {
-  try {
-    const parsed = JSON.parse(text) as { auths?: Record<string, DockerAuth> } & Record<string, DockerAuth>;
-    return Object.entries(parsed.auths ?? (parsed as Record<string, DockerAuth>));
-  } catch {
-    // Not a docker config: nothing to find in it.
-    return [];
-  }
-}
-
-/** `key`: a registry, with `*` in parts of its name, and perhaps the beginning of a path. */
-export function isForImage(key: string, image: string): boolean {
-  const hub = ["index.docker.io", "docker.io", "registry-1.docker.io"];
-  const [host = "", ...path] = key.split("/");
-  const registry = registryOf(image);
-  const sameHost = host === registry || (hub.includes(host) && registry === "docker.io") || matchesGlob(host, registry);
-  if (!sameHost) return false;
-  const repository = image.startsWith(`${registry}/`) ? image.slice(registry.length + 1) : image;
-  return path.length === 0 || repository === path.join("/") || repository.startsWith(`${path.join("/")}/`);
-}
-
-function matchesGlob(pattern: string, host: string): boolean {
-  if (!pattern.includes("*")) return false;
-  const wanted = pattern.split(".");
-  const actual = host.split(".");
-  return (
-    wanted.length === actual.length &&
-    wanted.every((part, position) => new RegExp(`^${part.replace(/[^\w*-]/g, "\\$&").replaceAll("*", ".*")}$`).test(actual[position] ?? ""))
+  const entries = configs.flatMap((text, config) =>
+    Object.entries(fieldOf(JSON.parse(text), "auths") ?? {}).map(([address, entry]) => ({
+      key: keyOf(address),
+      credential: { ...credentialOf(entry, decodeBase64), config },
+    })),
   );
+  const found = entries.filter(({ key }) => isForImage(key, image)).sort((left, right) => compareStrings(right.key, left.key));
+  const isFallback = found.length === 0 && isForImage("docker.io", image);
+  return (isFallback ? entries.filter(({ key }) => key === hubKey) : found).map(({ credential }) => credential);
 }
 
-function credentialOf(
-  auth: DockerAuth,
-  decodeBase64: (text: string) => string,
-): Pick<RegistryCredential, "username" | "password"> | undefined {
-  const text = decodeBase64(auth.auth ?? "");
+/** Without the scheme and the version of the registry's API. */
+const keyOf = (address: string): string =>
+  address
+    .replace(/^https?:\/\//, "")
+    .replace(/^([^/]*)\/v[12]\//, "$1/")
+    .replace(/^([^/]*)\/$/, "$1");
+
+/** `key`: a registry, with `*` in parts of its host name, and perhaps the beginning of a path. */
+export function isForImage(key: string, image: string): boolean {
+  const split = (name: string): string[] => /^([^/]*?)(:\d+)?(\/.*)?$/s.exec(name)?.slice(1) ?? [];
+  const [glob = "", keyPort, keyPath = ""] = split(key);
+  const [host = "", port, path = ""] = split(qualifiedName(image));
+  const pattern = new RegExp(`^${glob.replace(/[^\w*-]/g, "\\$&").replaceAll("*", "[^.]*")}$`);
+  return keyPort === port && pattern.test(host) && path.replace(/[:@].*/, "").startsWith(keyPath);
+}
+
+/** Go's JSON decoder ignores the case of field names. */
+const fieldOf = (object: unknown, name: string): unknown =>
+  Object.entries(object ?? {}).findLast(([key]) => key.toLowerCase() === name)?.[1];
+
+function credentialOf(entry: unknown, decodeBase64: (text: string) => string): Omit<RegistryCredential, "config"> {
+  const [username = "", password = "", email, auth = ""] = ["username", "password", "email", "auth"].map((name) => {
+    const value = fieldOf(entry, name) ?? undefined;
+    if (value === undefined || typeof value === "string") return value;
+    throw new Error(`json: cannot unmarshal ${typeof value} into the string field ${name} of a docker config`);
+  });
+  const login = { username, password, ...(email !== undefined && { email }) };
+  if (auth === "") return login;
+  const text = decodeBase64(auth);
   const colon = text.indexOf(":");
-  if (colon !== -1) return { username: text.slice(0, colon), password: text.slice(colon + 1) };
-  const { username, password } = auth;
-  return username === undefined || password === undefined ? undefined : { username, password };
+  if (colon === -1) throw new Error("unable to parse auth field, must be formatted as base64(username:password)");
+  return { ...login, username: text.slice(0, colon), password: text.slice(colon + 1) };
 }
