@@ -132,7 +132,7 @@ export class Kubelet {
       hasRemains: (uid) => (observer.get(uid)?.containers.length ?? 0) > 0,
       removeImages: (signal) => collector.removeUnused(signal),
       onChange: () => this.#nodeReporter.wake(),
-      warnPod: (pod, reason, message) => events.record(pod, "Warning", reason, message),
+      warnPod: (pod, reason, { message, annotations }) => events.record(pod, "Warning", reason, message, undefined, annotations),
     });
     this.#shutdown = new NodeShutdown({
       clock,

@@ -18,6 +18,6 @@ it("lets no pod run without a volume that nothing here can make", async () => {
     const volumes = new PodVolumes(fakeVolumePlace({} as APIObjects));
     await expect(
       volumes.prepare({ pod: mounting, podIPs: [], hostIPs: [], allocatable: {} }, new AbortController().signal),
-    ).rejects.toThrow('failed to get Plugin from volumeSpec for volume "v": no volume plugin matched');
+    ).rejects.toThrow('failed to get Plugin from volumeSpec for volume "v" err=no volume plugin matched');
   }
 });

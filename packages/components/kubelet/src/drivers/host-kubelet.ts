@@ -2,7 +2,7 @@
 
 import { mkdir, readFile } from "node:fs/promises";
 import { type Clock, emulatedVersion, type Logger, type Random, TaskGroup } from "@lenj/base";
-import type { ApiClient } from "@lenj/client";
+import { type ApiClient, referenceTo } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { Registry } from "prom-client";
 import { Kubelet } from "../assembly.js";
@@ -40,15 +40,17 @@ import { hostNetwork } from "../probes/drivers/host-network.js";
 import { runProbe } from "../probes/handlers.js";
 import { getHTTP } from "../probes/http-get.js";
 import type { VolumeUsage } from "../stats/core/usage.js";
-import { readClaimUsage } from "../stats/drivers/claim-usage.js";
-import { emptyDirMeter } from "../stats/drivers/empty-dir-usage.js";
+
+import { volumeMeter } from "../stats/drivers/volume-usage.js";
 import { connectSystemPods } from "../system-pods/drivers/lab-socket.js";
+import type { ExpansionPorts } from "../volumes/claim-expansion.js";
 import { volumePlugin } from "../volumes/core/plan.js";
 import { CSIVolumes } from "../volumes/csi/csi-volumes.js";
 import { StorageDrivers } from "../volumes/csi/storage-drivers.js";
 import { refreshVolumeLimits } from "../volumes/csi/volume-limits.js";
 import { openCSIDisk } from "../volumes/drivers/csi-disk.js";
 import { openVolumeDisk } from "../volumes/drivers/volume-disk.js";
+
 import { PodVolumes } from "../volumes/pod-volumes.js";
 
 export interface KubeletDependencies {
@@ -113,13 +115,12 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
     clock,
     logger,
   });
-  const volumes = new PodVolumes(openVolumeDisk(rootDirectory, { objects, tokens, client, csi }), (plugin) =>
+  const record: ExpansionPorts["record"] = (kind, object, ...event) =>
+    kubelet.podEvents.recorder.event(referenceTo(object, { apiVersion: "v1", kind }), ...event);
+  const volumes = new PodVolumes(openVolumeDisk(rootDirectory, { objects, tokens, client, clock, logger, record, csi }), (plugin) =>
     metrics.onVolumeSetUp(plugin),
   );
-  const claimUsage = (pod: corev1.Pod): Promise<readonly VolumeUsage[]> =>
-    readClaimUsage({ volumes, csi, wallMs: () => clock.wallMs() }, pod);
-  const emptyDirs = emptyDirMeter(rootDirectory, clock);
-  const volumeUsage: HostKubelet["volumeUsage"] = async (pod) => [...(await claimUsage(pod)), ...(await emptyDirs(pod))];
+  const { all: volumeUsage, claims: claimUsage, ephemeral: ephemeralVolumes } = volumeMeter(volumes, csi, clock);
   const programs = config.credentialPrograms && openCredentialPrograms(config.credentialPrograms, { clock, logger });
   const kubelet: Kubelet = new Kubelet(config, {
     client,
@@ -172,7 +173,7 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
     meter: hostMeter(
       { rootDirectory, memoryBytes: facts.memoryBytes, clock },
       { cri, pods: () => kubelet.pods(), runtimeOf: (uid) => observer.get(uid), groups: cgroups },
-      emptyDirs,
+      ephemeralVolumes,
     ),
     attachedVolumes: csi,
     devices: devices.port,

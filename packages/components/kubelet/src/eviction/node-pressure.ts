@@ -1,7 +1,7 @@
 // The eviction manager: sets pressure conditions, removes unused images, and evicts the pod that most exceeds its requests.
 //
 // Owns:  the node's pressure conditions and the monitoring loop.
-// E1. One pod at a time: the next one goes only after the last has ended and what it held was counted again.
+// E1. Under pressure, one pod at a time: the next one goes only after the last has ended and what it held was counted again.
 // E2. For a full disk images go first, and pods only if that was not enough.
 // E3. Below a soft threshold the node has pressure at once, and pods go for it only when that lasts.
 // Source: pkg/kubelet/eviction/eviction_manager.go.
@@ -12,7 +12,8 @@ import { isCriticalPod, podKey, podUID } from "../pods/core/identity.js";
 import type { PodVerdict } from "../pods/core/status.js";
 import {
   chooseVictim,
-  evictionMessage,
+  type EvictionReport,
+  evictionReport,
   notePressures,
   noteShortages,
   type Pressure,
@@ -48,7 +49,7 @@ export interface NodePressureOptions {
   readonly removeImages: (signal: AbortSignal) => Promise<void>;
   readonly onChange: () => void;
   readonly warnNode: (reason: string, message: string) => void;
-  readonly warnPod: (pod: corev1.Pod, reason: string, message: string) => void;
+  readonly warnPod: (pod: corev1.Pod, reason: string, report: EvictionReport) => void;
   /** With upstream's name of the eviction signal. */
   readonly onEvicted?: ((signal: string) => void) | undefined;
 }
@@ -101,8 +102,8 @@ export class NodePressure {
   /** True when a pod was evicted: there may be more to do at once (E1). */
   async #check(signal: AbortSignal): Promise<boolean> {
     const { removeImages, warnNode } = this.options;
-    if (await this.#endGreedy(signal)) return true;
     const found = await this.#look();
+    if (await this.#endGreedy(signal)) return true;
     const worst = found[0];
     if (worst === undefined) return false;
     warnNode("EvictionThresholdMet", `Attempting to reclaim ${worst.resource}`);
@@ -118,23 +119,22 @@ export class NodePressure {
     const limited = this.#running().filter(({ pod }) => hasStorageLimit(pod) && !isCriticalPod(pod));
     if (limited.length === 0) return false;
     const uses = await this.options.meter.pods();
-    for (const worker of limited) {
+    const ending = limited.flatMap((worker) => {
       const used = uses.get(podUID(worker.pod));
       const broken = used && brokenStorageLimit(worker.pod, used);
-      if (broken === undefined) continue;
+      if (broken === undefined) return [];
       const [evictionSignal, message] = broken;
       this.options.onEvicted?.(evictionSignal);
-      await this.#end(worker, { reason: "Evicted", message }, signal);
-      return true;
-    }
-    return false;
+      return this.#end(worker, { reason: "Evicted", message }, signal);
+    });
+    return (await Promise.all(ending)).length > 0;
   }
 
   #running(): readonly EvictablePod[] {
     return this.options.pods().filter(({ stage }) => stage === "running");
   }
 
-  /** What pods have to go for now, hard thresholds first. Memory before the disk: its lack kills at random. */
+  /** What pods have to go for now, memory first because its lack kills at random, and hard thresholds before soft ones. */
   async #look(): Promise<(Shortage & { readonly isSoft: boolean })[]> {
     const { meter, thresholds, soft, clock, transitionMs, onChange } = this.options;
     const supply = await meter.supply();
@@ -146,35 +146,39 @@ export class NodePressure {
     if ([...this.#seen.keys()].join() !== before) onChange();
     this.#lasting = noteShortages(this.#lasting, mild, nowMs);
     const lasted = mild.filter(({ resource }) => nowMs - (this.#lasting.get(resource) ?? nowMs) >= soft.graceMs[resource]);
-    return [...hard.map((shortage) => ({ ...shortage, isSoft: false })), ...lasted.map((shortage) => ({ ...shortage, isSoft: true }))];
+    const due = [...hard.map((shortage) => ({ ...shortage, isSoft: false })), ...lasted.map((shortage) => ({ ...shortage, isSoft: true }))];
+    return due.sort((left, right) => Number(right.resource === "memory") - Number(left.resource === "memory"));
   }
 
   async #evict({ isSoft, ...shortage }: Shortage & { readonly isSoft: boolean }, signal: AbortSignal): Promise<boolean> {
     const { meter, logger, soft } = this.options;
     const uses = await meter.pods();
-    const candidates = this.#running().flatMap((worker) => {
-      const used = uses.get(podUID(worker.pod));
-      return used === undefined ? [] : [{ pod: worker.pod, used, worker }];
-    });
+    const candidates = this.#running().map((worker) => ({ pod: worker.pod, used: uses.get(podUID(worker.pod)), worker }));
     const victim = chooseVictim(candidates, shortage.resource);
     const worker = candidates.find(({ pod }) => pod === victim?.pod)?.worker;
     if (victim === undefined || worker === undefined) {
       logger.warn("Eviction threshold is met, but no pod can be evicted", { ...shortage });
       return false;
     }
-    const message = evictionMessage(shortage, victim);
+    const { message, annotations } = evictionReport(shortage, victim);
     const graceSeconds = Math.min(soft.podGraceSecondsMax, worker.pod.spec?.terminationGracePeriodSeconds ?? 30);
-    const verdict = { reason: "Evicted", message, disruption: message };
+    const verdict = { reason: "Evicted", message, disruption: message, ...(annotations && { annotations }) };
     this.options.onEvicted?.(evictionSignals[shortage.resource]);
     await this.#end(worker, verdict, signal, isSoft ? Math.max(graceSeconds, hardGraceSeconds) : hardGraceSeconds);
     return true;
   }
 
   /** E1. */
-  async #end(worker: EvictablePod, verdict: PodVerdict, signal: AbortSignal, graceSeconds = hardGraceSeconds): Promise<void> {
+  async #end(
+    worker: EvictablePod,
+    report: PodVerdict & EvictionReport,
+    signal: AbortSignal,
+    graceSeconds = hardGraceSeconds,
+  ): Promise<void> {
+    const { annotations: _, ...verdict } = report;
     const { clock, logger, warnPod, hasRemains } = this.options;
     logger.info("Evicting a pod", { pod: podKey(worker.pod), because: verdict.message });
-    warnPod(worker.pod, verdict.reason, verdict.message);
+    warnPod(worker.pod, verdict.reason, report);
     worker.stop({ verdict, graceSeconds });
     const timeoutMs = graceSeconds * 1000 + endedWithinMs;
     await pollUntil(() => worker.isCleaned && !hasRemains(podUID(worker.pod)), { clock, signal, intervalMs: 1_000, timeoutMs });

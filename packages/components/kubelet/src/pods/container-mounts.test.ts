@@ -33,7 +33,7 @@ it("shows block volumes as devices, to write where they may be written", () => {
   ]);
 });
 
-it.each<[Partial<corev1.Container>, string]>([
-  [devices("directory"), "volume directory has volumeMode Filesystem, but is specified in volumeDevices"],
-  [devices("none"), 'device cannot be satisfied: the volume "none" is missing'],
-])("refuses %j", (more, message) => expect(() => containerDevices(container("app", more), volumes)).toThrow(message));
+it("refuses a device whose volume is missing", () =>
+  expect(() => containerDevices(container("app", devices("none")), volumes)).toThrow(
+    'cannot find volume "none" to pass into container "app"',
+  ));

@@ -39,8 +39,7 @@ export async function containerMounts(ports: PodPorts, input: MountsInput): Prom
         "CONFIG",
         `cannot find volume ${JSON.stringify(mount.name)} to mount into container ${JSON.stringify(container.name)}`,
       );
-    if (volume.isDevice === true)
-      throw new KubeletCoreError("CONFIG", `volume ${mount.name} has volumeMode Block, but is specified in volumeMounts`);
+
     const subPath = mountedSubPath(mount, environment);
     const part = { uid, path: volume.path, subPath, volumeName: mount.name, containerName: container.name, position };
     mounts.push({
@@ -54,20 +53,22 @@ export async function containerMounts(ports: PodPorts, input: MountsInput): Prom
   const isMounted = (path: string): boolean => mounts.some((mount) => mount.containerPath === path);
   if (!isMounted("/etc/hosts")) mounts.push({ containerPath: "/etc/hosts", hostPath: input.hostsFile });
   const messagePath = container.terminationMessagePath ?? "/dev/termination-log";
-  if (messagePath !== "" && !isMounted(absolutePath(messagePath)))
+  if (messagePath !== "")
     mounts.push({ containerPath: absolutePath(messagePath), hostPath: await ports.files.makeTerminationLog(uid, container.name) });
   return mounts;
 }
 
-/** Volumes that the container sees as block devices. Throws KubeletCoreError "CONFIG" for one that is none. */
-export function containerDevices({ volumeDevices = [] }: corev1.Container, volumes: ReadonlyMap<string, ReadyVolume>): Draft<cri.Device>[] {
-  return volumeDevices.map(({ name, devicePath }) => {
+/** Volumes that the container sees as block devices. Throws KubeletCoreError "CONFIG"  for one that is missing. */
+export function containerDevices(container: corev1.Container, volumes: ReadonlyMap<string, ReadyVolume>): Draft<cri.Device>[] {
+  return (container.volumeDevices ?? []).map(({ name, devicePath }) => {
     const volume = volumes.get(name);
     if (volume === undefined)
-      throw new KubeletCoreError("CONFIG", `device cannot be satisfied: the volume ${JSON.stringify(name)} is missing`);
+      throw new KubeletCoreError(
+        "CONFIG",
+        `cannot find volume ${JSON.stringify(name)} to pass into container ${JSON.stringify(container.name)}`,
+      );
     if (!devicePath?.startsWith("/")) throw new KubeletCoreError("CONFIG", `error DevicePath \`${devicePath}\` must be an absolute path`);
-    if (volume.isDevice !== true)
-      throw new KubeletCoreError("CONFIG", `volume ${name} has volumeMode Filesystem, but is specified in volumeDevices`);
+
     return { containerPath: devicePath, hostPath: volume.path, permissions: volume.isReadOnly === true ? "r" : "mrw" };
   });
 }

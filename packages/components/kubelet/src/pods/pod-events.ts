@@ -12,7 +12,14 @@ export class PodEvents implements PodEventRecorder {
     readonly mirrorUID: (pod: corev1.Pod) => string | undefined,
   ) {}
 
-  record(pod: corev1.Pod, type: "Normal" | "Warning", reason: string, message: string, containerName?: string): void {
+  record(
+    pod: corev1.Pod,
+    type: "Normal" | "Warning",
+    reason: string,
+    message: string,
+    containerName?: string,
+    annotations?: Readonly<Record<string, string>>,
+  ): void {
     const fieldPath = containerName === undefined ? undefined : fieldPathOf(pod, containerName);
     const uid = isStaticPod(pod) ? this.mirrorUID(pod) : pod.metadata?.uid;
     this.recorder.event(
@@ -26,6 +33,7 @@ export class PodEvents implements PodEventRecorder {
       type,
       reason,
       message,
+      annotations,
     );
   }
 }

@@ -18,8 +18,8 @@ export interface VolumeGroup {
 }
 
 export interface FileSystems {
-  /** Makes the file system where there is none. Does nothing when `target` is mounted. */
-  mount(volume: FileSystemVolume, target: string): Promise<void>;
+  /** Makes the file system where there is none. Does nothing when `target` is mounted. Resolves with its group if another pod kept that from changing. */
+  mount(volume: FileSystemVolume, target: string): Promise<number | undefined>;
   /** To its size. One that is mounted anywhere grows only where the kubelet has CAP_SYS_RESOURCE; rejects otherwise. */
   grow(volume: FileSystemVolume): Promise<void>;
 }

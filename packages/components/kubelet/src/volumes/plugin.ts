@@ -14,6 +14,8 @@ export interface VolumeRequest {
   readonly signal: AbortSignal;
   /** Undefined: a PersistentVolume may be used at once. */
   readonly acquire?: AcquireVolume | undefined;
+  /** The pod has the volume already. */
+  readonly isRefresh?: boolean;
 }
 
 export interface VolumePlugin {

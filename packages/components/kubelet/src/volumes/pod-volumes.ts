@@ -10,15 +10,20 @@ import type { DownwardFacts } from "../pods/core/env/field-ref.js";
 import { podUID } from "../pods/core/identity.js";
 import type { AcquireVolume, PodVolumesPort, PreparedVolumes, ReadyVolume, SubPathMount } from "../pods/pod-ports.js";
 import { planVolumes, type VolumePluginName, type VolumeStep, volumePlugin } from "./core/plan.js";
-import { VolumeError } from "./core/volume-error.js";
+import { noPluginFor, VolumeError } from "./core/volume-error.js";
 import type { VolumePlace, VolumeRequest } from "./plugin.js";
 
 /** Volumes of one pod that are worked on together: each may wait for the api-server or for a mount program. */
 const volumesAtOnceMax = 8;
 
+export interface KnownVolume extends ReadyVolume {
+  /** Its PersistentVolume is of the type `local`. */
+  readonly isLocal?: boolean;
+}
+
 export class PodVolumes implements PodVolumesPort {
   /** Pod UID → volume name → volume. */
-  readonly #ready = new Map<string, Map<string, ReadyVolume>>();
+  readonly #ready = new Map<string, Map<string, KnownVolume>>();
 
   /** `onSetUp` is called when a volume's setup begins, and returns a function to call when it ends. */
   constructor(
@@ -33,7 +38,7 @@ export class PodVolumes implements PodVolumesPort {
   /** Rejects with the error of the first volume that is not there, after having tried all. */
   async prepare(facts: DownwardFacts, signal: AbortSignal, acquire?: AcquireVolume): Promise<PreparedVolumes> {
     const uid = podUID(facts.pod);
-    const ready = this.#ready.get(uid) ?? (await this.#find(facts, signal));
+    const ready: Map<string, KnownVolume> = this.#ready.get(uid) ?? (await this.#find(facts, signal));
     this.#ready.set(uid, ready);
     const stale: VolumeError[] = [];
     const missing: VolumeError[] = [];
@@ -41,12 +46,19 @@ export class PodVolumes implements PodVolumesPort {
     const work = async (): Promise<void> => {
       for (let step = steps.shift(); step !== undefined; step = steps.shift()) {
         const { volume } = step;
+        let bound: corev1.PersistentVolume | undefined;
+        const onBound: AcquireVolume = async (found) => {
+          bound = found;
+          await acquire?.(found);
+        };
         try {
-          ready.set(volume.name, await this.#execute(step, facts, signal, acquire));
+          const made = await this.#execute(step, facts, signal, onBound);
+          ready.set(volume.name, bound?.spec?.local === undefined ? made : { ...made, isLocal: true });
         } catch (error) {
           if (signal.aborted) throw error;
+          const message = describeFailure(error as NodeJS.ErrnoException, this.place.idCounts);
           (step.verb === "refresh" ? stale : missing).push(
-            new VolumeError(volume.name, describeFailure(error as NodeJS.ErrnoException, this.place.idCounts), { cause: error }),
+            Object.assign(new VolumeError(volume.name, message, { cause: error }), { bound }),
           );
         }
       }
@@ -58,9 +70,9 @@ export class PodVolumes implements PodVolumesPort {
     return { volumes: ready, stale };
   }
 
-  /** Where a pod's volume is; undefined: it is not set up. */
-  pathOf(uid: string, volume: string): string | undefined {
-    return this.#ready.get(uid)?.get(volume)?.path;
+  /** Undefined: it is not set up. */
+  get(uid: string, volume: string): KnownVolume | undefined {
+    return this.#ready.get(uid)?.get(volume);
   }
 
   async remove(uid: string): Promise<void> {
@@ -94,15 +106,14 @@ export class PodVolumes implements PodVolumesPort {
   }
 
   async #execute(
-    { volume, plugin: name }: VolumeStep,
+    { verb, volume, plugin: name }: VolumeStep,
     facts: DownwardFacts,
     signal: AbortSignal,
-    acquire: AcquireVolume | undefined,
+    acquire: AcquireVolume,
   ): Promise<ReadyVolume> {
-    if (name === undefined)
-      throw new Error(`failed to get Plugin from volumeSpec for volume ${JSON.stringify(volume.name)}: no volume plugin matched`);
+    if (name === undefined) throw noPluginFor(volume.name);
     const plugin = this.place.plugins[name];
-    const request = { ...this.#request(volume, name, facts, signal), acquire };
+    const request = { ...this.#request(volume, name, facts, signal), acquire, isRefresh: verb === "refresh" };
     const onEnd = this.onSetUp?.(name);
     try {
       await this.place.makeParent(request.directory);
@@ -121,7 +132,17 @@ export class PodVolumes implements PodVolumesPort {
   }
 }
 
-function describeFailure({ code, syscall, message }: NodeJS.ErrnoException, ids: IDCounts | undefined): string {
+function describeFailure({ code, syscall, path, message }: NodeJS.ErrnoException, ids: IDCounts | undefined): string {
   const isUnmapped = code === "EINVAL" && syscall?.endsWith("chown") === true;
-  return isUnmapped && ids !== undefined ? `cannot use the pod's runAsUser or fsGroup: ${describeIDLimit(ids)}` : message;
+  return isUnmapped && ids !== undefined
+    ? `cannot use the pod's runAsUser or fsGroup: ${describeIDLimit(ids)}`
+    : describeFileError(message, syscall, path);
+}
+
+/** In the form of Go's PathError: "mkdir /data: read-only file system". */
+function describeFileError(message: string, syscall: string | undefined, path: string | undefined): string {
+  const [, cause] = /^E[A-Z]+: ([^,]+),/.exec(message) ?? [];
+  return cause === undefined || path === undefined
+    ? message
+    : `${syscall} ${path}: ${cause.replace(/^file already /, "file ").replace("illegal operation on", "is")}`;
 }

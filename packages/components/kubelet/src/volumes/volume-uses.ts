@@ -6,14 +6,16 @@
 // U2. It stays in use until the volumes of all its pods are removed.
 // U3. What an earlier kubelet reported stays in use until each pod that it left has been synced or removed.
 // U4. A ReadWriteOncePod volume is given to one pod, also if the scheduler was bypassed.
+// U5. A volume's node affinity must match the node's labels, also if the scheduler was bypassed.
 // Source: pkg/kubelet/volumemanager, pkg/volume/util/operationexecutor.
 import { attachedFolderName, isFolderName } from "@lenj/api/volume-attachment";
-import { type Clock, Notifier } from "@lenj/base";
+import { isReachableFrom } from "@lenj/api/volume-matching";
+import { type Clock, delay, Notifier } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { DownwardFacts } from "../pods/core/env/field-ref.js";
 import { podUID } from "../pods/core/identity.js";
 import type { PodVolumesPort, PreparedVolumes, SubPathMount } from "../pods/pod-ports.js";
-import { NotAttachedError } from "./core/volume-error.js";
+import { isUnresolved, NotAttachedError, StepError } from "./core/volume-error.js";
 
 export interface VolumeUsesOptions {
   readonly clock: Clock;
@@ -28,6 +30,8 @@ export interface VolumeUsesOptions {
 
 /** A sync waits this long for an attachment, and then fails, so that the pod's deadline is still checked. */
 const attachWaitMs = 2_000;
+/** A PVC that is bound within this time causes no Event. Upstream: podAttachAndMountRetryInterval. */
+const resolveWaitMs = 300;
 
 interface Use {
   /** In the Node's status. Undefined: the volume needs no attaching. */
@@ -72,8 +76,14 @@ export class VolumeUses implements PodVolumesPort {
   }
 
   async prepare(facts: DownwardFacts, signal: AbortSignal): Promise<PreparedVolumes> {
+    const prepare = (): Promise<PreparedVolumes> =>
+      this.volumes.prepare(facts, signal, (volume) => this.#acquire(facts.pod, volume, signal));
     try {
-      return await this.volumes.prepare(facts, signal, (volume) => this.#acquire(facts.pod, volume, signal));
+      return await prepare().catch(async (error: unknown) => {
+        if (!isUnresolved(error)) throw error;
+        await delay(this.options.clock, resolveWaitMs, signal);
+        return prepare();
+      });
     } finally {
       if (!signal.aborted && this.#inherited.delete(podUID(facts.pod))) this.#report();
     }
@@ -111,15 +121,21 @@ export class VolumeUses implements PodVolumesPort {
       use.state = "timedOut";
       throw new NotAttachedError(`volume ${JSON.stringify(name)} is not attached according to the node's status`);
     }
-    if (volume.spec?.accessModes?.includes("ReadWriteOncePod") === true && this.#mayHaveOtherUser(pod, name))
-      throw new Error("volume uses the ReadWriteOncePod access mode and is already in use by another pod");
+    // U4, U5. After a restart, a pod that already has containers keeps its volumes.
+    if (!hasContainers(pod)) {
+      if (!this.#isReachable(volume)) throw new StepError("affinity", "no matching NodeSelectorTerms");
+      if (volume.spec?.accessModes?.includes("ReadWriteOncePod") === true && this.#mayHaveOtherUser(pod, name))
+        throw new StepError("access", "volume uses the ReadWriteOncePod access mode and is already in use by another pod");
+    }
     use.state = "granted";
   }
 
-  /** U4. After a restart, the pod that already has containers comes first. */
+  #isReachable(volume: corev1.PersistentVolume): boolean {
+    const { name = "", labels } = this.options.node()?.metadata ?? {};
+    return labels === undefined || isReachableFrom(volume, { name, labels });
+  }
+
   #mayHaveOtherUser(pod: corev1.Pod, name: string): boolean {
-    const { containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};
-    if ([...initContainerStatuses, ...containerStatuses].some(({ containerID }) => containerID)) return false;
     const isOther = (uid: string): boolean => uid !== podUID(pod);
     return [...this.#inherited].some(isOther) || [...this.#uses].some(([uid, uses]) => isOther(uid) && uses.get(name)?.state === "granted");
   }
@@ -150,3 +166,6 @@ export class VolumeUses implements PodVolumesPort {
     return isDone();
   }
 }
+
+const hasContainers = ({ status }: corev1.Pod): boolean =>
+  [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].some(({ containerID }) => containerID);

@@ -44,12 +44,13 @@ export function quotaOf(milliCPU: number): number | undefined {
 
 /** A container without a limit of its own gets that of its pod, if there is one: programs size themselves by it. */
 export function containerSettings(container: corev1.Container, pod?: corev1.Pod): CgroupSettings {
-  const limits = { ...pod?.spec?.resources?.limits, ...container.resources?.limits };
-  const quota = quotaOf(milliUnits(limits["cpu"]));
-  const memory = wholeUnits(limits["memory"]);
-  const request = container.resources?.requests?.["cpu"] ?? limits["cpu"];
+  const [own, around] = [container.resources?.limits, pod?.spec?.resources?.limits];
+  const milliCPU = milliUnits(own?.["cpu"]) || milliUnits(around?.["cpu"]);
+  const quota = quotaOf(milliCPU);
+  const memory = wholeUnits(own?.["memory"]) || wholeUnits(around?.["memory"]);
+  const request = container.resources?.requests?.["cpu"];
   return {
-    cpuShares: sharesOf(milliUnits(request)),
+    cpuShares: sharesOf(request === undefined ? milliCPU : milliUnits(request)),
     ...(quota === undefined ? {} : { cpuQuotaUs: quota, cpuPeriodUs: quotaPeriodUs }),
     ...(memory === 0 ? {} : { memoryLimitBytes: memory }),
   };
@@ -107,9 +108,9 @@ export function oomScoreAdj(pod: corev1.Pod, container: corev1.Container, memory
 // What the pod requests beyond its containers belongs to each of them alike.
 function undividedMemoryRequest(pod: corev1.Pod): number {
   const total = wholeUnits(pod.spec?.resources?.requests?.["memory"]);
-  const containers = [...(pod.spec?.initContainers ?? []).filter(isRestartableInit), ...(pod.spec?.containers ?? [])];
-  const divided = containers.reduce((sum, container) => sum + memoryRequest(container), 0);
-  return total > divided ? Math.floor((total - divided) / containers.length) : 0;
+  const { containers = [], initContainers = [] } = pod.spec ?? {};
+  const divided = podRequests({ spec: { containers, initContainers } })["memory"] ?? 0;
+  return total > divided ? Math.floor((total - divided) / (containers.length + initContainers.length)) : 0;
 }
 
 function memoryRequest(container: corev1.Container): number {

@@ -26,6 +26,9 @@ export function qosClass(pod: corev1.Pod): QOSClass {
   return guaranteed ? "Guaranteed" : "Burstable";
 }
 
+export const hasPodLevelResources = ({ spec }: corev1.Pod): boolean =>
+  Object.keys({ ...spec?.resources?.requests, ...spec?.resources?.limits }).some(isPodLevelResource);
+
 /** The class's level of the cgroup tree: Guaranteed pods sit directly under kubepods. */
 export function qosCgroup(qos: QOSClass): string {
   return qos === "Guaranteed" ? "/kubepods" : `/kubepods/${qos.toLowerCase()}`;

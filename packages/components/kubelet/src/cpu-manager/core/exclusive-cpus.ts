@@ -5,7 +5,7 @@
 // Source: pkg/kubelet/cm/cpumanager/policy_static.go.
 import type { corev1 } from "@lenj/proto/k8s";
 import { milliUnits } from "../../cgroups/core/amount.js";
-import { qosClass } from "../../cgroups/core/pod-resources.js";
+import { hasPodLevelResources, qosClass } from "../../cgroups/core/pod-resources.js";
 import { isRestartableInit } from "../../pods/core/containers.js";
 import { podUID } from "../../pods/core/identity.js";
 import { chooseCPUs, formatCPUSet, type LogicalCPU } from "./cpu-set.js";
@@ -16,7 +16,7 @@ export type CPUAssignments = Readonly<Record<string, Readonly<Record<string, rea
 /** How many it is to have for itself. A pod with pod-level resources shares all. */
 export function exclusiveCount(pod: corev1.Pod, container: corev1.Container): number {
   const milliCPU = milliUnits(container.resources?.requests?.["cpu"] ?? container.resources?.limits?.["cpu"]);
-  return qosClass(pod) === "Guaranteed" && pod.spec?.resources === undefined && milliCPU % 1_000 === 0 ? milliCPU / 1_000 : 0;
+  return qosClass(pod) === "Guaranteed" && !hasPodLevelResources(pod) && milliCPU % 1_000 === 0 ? milliCPU / 1_000 : 0;
 }
 
 export function sharedCPUs(all: readonly LogicalCPU[], assignments: CPUAssignments): number[] {

@@ -1,7 +1,7 @@
 import type { corev1 } from "@lenj/proto/k8s";
 import { defaultImageGCPolicy, type ImageUse, planImageGC } from "../../images/core/image-gc.js";
 import { container, pod } from "../../testing/pod-fixtures.js";
-import { chooseVictim, evictionMessage, type NodeSupply, notePressures, shortages } from "./eviction.js";
+import { chooseVictim, evictionReport, type NodeSupply, notePressures, shortages } from "./eviction.js";
 import { parseThresholds } from "./thresholds.js";
 
 const defaultThresholds = parseThresholds("memory.available<100Mi,nodefs.available<10%,nodefs.inodesFree<5%");
@@ -51,12 +51,16 @@ describe("shortages", () => {
     const hungry = pod({ containers: [container("app", { resources: { requests: { memory: "1Mi" } } }), container("other")] });
     const one = { memoryBytes: 2 ** 21, storageBytes: 0 };
     const used = { ...one, containers: new Map([["app", one]]), volumes: new Map() };
-    expect(evictionMessage(shortage as NonNullable<typeof shortage>, { pod: hungry, used })).toBe(
+    expect(evictionReport(shortage as NonNullable<typeof shortage>, { pod: hungry, used }).annotations).toMatchObject({
+      starved_resource: "memory",
+      offending_containers: "app",
+    });
+    expect(evictionReport(shortage as NonNullable<typeof shortage>, { pod: hungry, used }).message).toBe(
       "The node was low on resource: memory. Threshold quantity: 100Mi, available: 50Mi. " +
         "Container app was using 2Mi, request is 1Mi, has larger consumption of memory. ",
     );
     const whole = pod({ resources: { requests: { memory: "1Mi" } } });
-    expect(evictionMessage(shortage as NonNullable<typeof shortage>, { pod: whole, used })).toContain(
+    expect(evictionReport(shortage as NonNullable<typeof shortage>, { pod: whole, used }).message).toContain(
       "50Mi. Pod web was using 2Mi, request is 1Mi",
     );
   });
@@ -120,4 +124,10 @@ describe("planImageGC", () => {
   it("does not divide by a file system of unknown size", () => {
     expect(planImageGC([image("a")], { capacityBytes: 0, availableBytes: 0 }, defaultImageGCPolicy, now)).toEqual([]);
   });
+});
+
+it("evicts a pod without statistics first", () => {
+  const used = { memoryBytes: 2 ** 30, storageBytes: 0, containers: new Map(), volumes: new Map() };
+  const pending = { pod: pod({ priority: 10 }), used: undefined };
+  expect(chooseVictim([{ pod: pod({}), used }, pending], "memory")).toBe(pending);
 });

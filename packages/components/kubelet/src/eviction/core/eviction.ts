@@ -69,47 +69,70 @@ export interface PodUse extends Used {
 
 export interface EvictionCandidate {
   readonly pod: corev1.Pod;
-  readonly used: PodUse;
+  /** Undefined: it has no statistics, as before its sandbox exists. */
+  readonly used: PodUse | undefined;
 }
 
 /**
- * The pod to evict: using more of what is short than it requested first, then the lower priority, then by how far above its request.
+ * The pod to evict: one without statistics first, then one using more of what is short than it requested,
+ * then the lower priority, then by how far above its request.
  * Critical and static pods are never evicted. Inode pressure ranks pods by disk usage. PIDs have no request, so any usage exceeds it.
  */
 export function chooseVictim(candidates: readonly EvictionCandidate[], resource: Shortage["resource"]): EvictionCandidate | undefined {
   const [name, field] = resource === "memory" ? (["memory", "memoryBytes"] as const) : (["ephemeral-storage", "storageBytes"] as const);
   const excessOf = ({ pod, used }: EvictionCandidate): number =>
-    resource === "pids" ? Math.max(used.processes ?? 0, 1) : used[field] - (podRequests(pod)[name] ?? 0);
+    resource === "pids" ? Math.max(used?.processes ?? 0, 1) : (used?.[field] ?? 0) - (podRequests(pod)[name] ?? 0);
   const ranked = candidates
     .filter((candidate) => !isCriticalPod(candidate.pod) && candidate.pod.metadata?.deletionTimestamp === undefined)
     .map((candidate) => ({
       candidate,
-      excess: excessOf(candidate),
+      // PID pressure ranks by priority first.
+      excess: candidate.used === undefined ? Number.MAX_VALUE : excessOf(candidate),
+      isUnknown: candidate.used === undefined && resource !== "pids",
       priority: candidate.pod.spec?.priority ?? 0,
     }))
     .sort(
-      (left, right) => Number(right.excess > 0) - Number(left.excess > 0) || left.priority - right.priority || right.excess - left.excess,
+      (left, right) =>
+        Number(right.isUnknown) - Number(left.isUnknown) ||
+        Number(right.excess > 0) - Number(left.excess > 0) ||
+        left.priority - right.priority ||
+        right.excess - left.excess,
     );
   return ranked[0]?.candidate;
 }
 
-/** What the evicted pod and its events say; containers above their requests are named. */
-export function evictionMessage(shortage: Shortage, { pod, used }: EvictionCandidate): string {
-  const { resource, threshold, available } = shortage;
+export interface EvictionReport {
+  readonly message: string;
+  /** Of the Event. */
+  readonly annotations?: Readonly<Record<string, string>>;
+}
+
+/** What the evicted pod and its Event say; containers above their requests are named. */
+export function evictionReport({ resource, threshold, available }: Shortage, { pod, used }: EvictionCandidate): EvictionReport {
+  const low = `The node was low on resource: ${resource}. Threshold quantity: ${threshold}, available: ${available}. `;
+  if (used === undefined) return { message: low };
   const fields: Partial<Record<Shortage["resource"], keyof Used>> = { memory: "memoryBytes", "ephemeral-storage": "storageBytes" };
   const field = fields[resource];
-  const blamed = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])].flatMap((container) => {
-    const bytes = field === undefined ? undefined : used.containers.get(container.name)?.[field];
-    const request = container.resources?.requests?.[resource];
-    if (bytes === undefined || bytes <= wholeUnits(request)) return [];
-    return `Container ${container.name} was using ${formatBinary(bytes)}, request is ${request ?? "0"}, has larger consumption of ${resource}. `;
+  const containers = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])].flatMap(({ name, resources }) => {
+    const bytes = field === undefined ? undefined : used.containers.get(name)?.[field];
+    const request = resources?.requests?.[resource] ?? "0";
+    return bytes === undefined || bytes <= wholeUnits(request) ? [] : { kind: "Container", name, usage: formatBinary(bytes), request };
   });
   const request = resource === "memory" ? pod.spec?.resources?.requests?.[resource] : undefined;
-  if (request !== undefined)
-    blamed.unshift(
-      `Pod ${pod.metadata?.name} was using ${formatBinary(used.memoryBytes)}, request is ${request}, has larger consumption of memory. `,
-    );
-  return [`The node was low on resource: ${resource}. Threshold quantity: ${threshold}, available: ${available}. `, ...blamed].join("");
+  const whole =
+    request === undefined ? undefined : { kind: "Pod", name: pod.metadata?.name ?? "", usage: formatBinary(used.memoryBytes), request };
+  const blamed = [...(whole ? [whole] : []), ...containers].map(
+    (one) => `${one.kind} ${one.name} was using ${one.usage}, request is ${one.request}, has larger consumption of ${resource}. `,
+  );
+  return {
+    message: low + blamed.join(""),
+    annotations: {
+      ...(whole && { offending_pod: whole.name, offending_pod_usage: whole.usage }),
+      offending_containers: containers.map(({ name }) => name).join(),
+      offending_containers_usage: containers.map(({ usage }) => usage).join(),
+      starved_resource: resource,
+    },
+  };
 }
 
 /** Since when each of the shortages `found` has lasted without a break. */

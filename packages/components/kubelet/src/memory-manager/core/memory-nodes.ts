@@ -6,7 +6,7 @@
 // Source: pkg/kubelet/cm/memorymanager/policy_static.go.
 import type { corev1 } from "@lenj/proto/k8s";
 import { wholeUnits } from "../../cgroups/core/amount.js";
-import { qosClass } from "../../cgroups/core/pod-resources.js";
+import { hasPodLevelResources, qosClass } from "../../cgroups/core/pod-resources.js";
 import { isRestartableInit } from "../../pods/core/containers.js";
 import { podUID } from "../../pods/core/identity.js";
 
@@ -74,7 +74,7 @@ export function assignMemory(
   assignments: MemoryAssignments,
   nodes: readonly MemoryNode[],
 ): Readonly<Record<string, readonly MemoryBlock[]>> | string {
-  if (qosClass(pod) !== "Guaranteed" || pod.spec?.resources !== undefined) return {};
+  if (qosClass(pod) !== "Guaranteed" || hasPodLevelResources(pod)) return {};
   const own: Record<string, readonly MemoryBlock[]> = {};
   const finished: string[] = [];
   for (const container of [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])]) {

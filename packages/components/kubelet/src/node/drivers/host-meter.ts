@@ -3,16 +3,16 @@ import type { Clock } from "@lenj/base";
 import type { PodUse, Used } from "../../eviction/core/eviction.js";
 import { podUID } from "../../pods/core/identity.js";
 import type { ContainerUsage } from "../../stats/core/usage.js";
-import type { MeasureEmptyDirs } from "../../stats/drivers/empty-dir-usage.js";
 import { readFileSystem, readProcesses } from "../../stats/drivers/node-usage.js";
 import { type PodUsagePorts, readPodUsage } from "../../stats/drivers/pod-usage.js";
+import type { MeasureVolumes } from "../../stats/drivers/volume-usage.js";
 import type { NodeMeter } from "../node-meter.js";
 import { readWorkingSet } from "./host-info.js";
 
 export function hostMeter(
   node: { readonly rootDirectory: string; readonly memoryBytes: number; readonly clock: Clock },
   pods: PodUsagePorts,
-  emptyDirs: MeasureEmptyDirs,
+  ephemeralVolumes: MeasureVolumes,
 ): NodeMeter {
   return {
     supply: async () => {
@@ -36,7 +36,7 @@ export function hostMeter(
       const measured = await readPodUsage(pods);
       const uses = measured.map(async ({ uid, memory, containers, processCount }): Promise<[string, PodUse]> => {
         const used = new Map(containers.map((container) => [container.name, usedBy(container)]));
-        const volumes = new Map((await emptyDirs(known.get(uid) ?? {})).map(({ name, usedBytes = 0 }) => [name, usedBytes]));
+        const volumes = new Map((await ephemeralVolumes(known.get(uid) ?? {})).map(({ name, usedBytes = 0 }) => [name, usedBytes]));
         const storageBytes = [...[...used.values()].map((one) => one.storageBytes), ...volumes.values()].reduce((sum, own) => sum + own, 0);
         return [uid, { memoryBytes: memory?.workingSetBytes ?? 0, storageBytes, containers: used, volumes, processes: processCount }];
       });

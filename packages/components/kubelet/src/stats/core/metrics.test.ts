@@ -100,7 +100,7 @@ it("summary() tells how full the claims of a pod are", () => {
 
 it("summary() counts emptyDirs, but no claims, as a pod's ephemeral storage", () => {
   const used = (usedBytes: number) => ({ name: "v", atMs: 0, usedBytes });
-  const volumes = [used(1), { ...used(10), claim: { namespace: "shop", name: "data" } }];
+  const volumes = [{ ...used(1), isEphemeralStorage: true }, used(20), { ...used(10), claim: { namespace: "shop", name: "data" } }];
   const containers = pod.containers.map((container) => ({ ...container, rootfs: used(2), logs: used(4) }));
   expect(summary(node, [{ ...pod, containers, volumes }])).toMatchObject({
     pods: [{ "ephemeral-storage": { usedBytes: 7, capacityBytes: 100 } }],

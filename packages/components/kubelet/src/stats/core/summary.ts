@@ -33,7 +33,7 @@ export function summary(node: NodeUsage, pods: readonly PodUsage[]): unknown {
       ...network(pod.cpu?.atMs ?? node.cpu.atMs, pod.links, pod.links[0]?.name),
       ...(pod.processCount !== undefined && { process_stats: { process_count: pod.processCount } }),
       ...((pod.volumes ?? []).length > 0 && {
-        volume: pod.volumes?.map(({ claim, ...usage }) => ({ ...fileSystem(usage), pvcRef: claim })),
+        volume: pod.volumes?.map(({ claim, isEphemeralStorage: _, ...usage }) => ({ ...fileSystem(usage), pvcRef: claim })),
       }),
       "ephemeral-storage": fileSystem(ephemeralStorage(pod, node)),
     })),
@@ -41,7 +41,10 @@ export function summary(node: NodeUsage, pods: readonly PodUsage[]): unknown {
 }
 
 function ephemeralStorage({ containers, volumes = [] }: PodUsage, { fs, cpu: { atMs } }: NodeUsage): FileSystemUsage {
-  const parts = [...containers.flatMap(({ rootfs, logs }) => [rootfs, logs]), ...volumes.filter(({ claim }) => claim === undefined)];
+  const parts = [
+    ...containers.flatMap(({ rootfs, logs }) => [rootfs, logs]),
+    ...volumes.filter(({ isEphemeralStorage }) => isEphemeralStorage),
+  ];
   const sum = (field: "usedBytes" | "inodesUsed"): number => parts.reduce((total, part) => total + (part?.[field] ?? 0), 0);
   return { atMs, ...fs, usedBytes: sum("usedBytes"), inodesUsed: sum("inodesUsed") };
 }

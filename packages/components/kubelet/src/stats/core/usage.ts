@@ -73,10 +73,11 @@ export interface ContainerUsage {
   readonly limits: { readonly milliCPU: number; readonly memoryBytes: number };
 }
 
-/** A claim's volume as one pod has it, or an emptyDir on the node's disk. */
+/** A volume as one pod has it. */
 export interface VolumeUsage extends FileSystemUsage {
   /** The pod's name for it. */
   readonly name: string;
+  readonly isEphemeralStorage?: boolean;
   readonly claim?: { readonly namespace: string; readonly name: string };
 }
 

@@ -6,20 +6,26 @@ import type { Clock } from "@lenj/base";
 /** Measuring takes at most this share of the time; until it is due again the last result stands. */
 const busyShare = 0.02;
 
+interface DirectorySize {
+  readonly bytes: number;
+  readonly inodes: number;
+}
+
 export class DirectorySizes {
-  readonly #known = new Map<string, { readonly bytes: number; readonly againMs: number }>();
+  readonly #known = new Map<string, DirectorySize & { readonly againMs: number }>();
 
   constructor(readonly clock: Clock) {}
 
-  async bytes(directory: string): Promise<number> {
+  async measure(directory: string): Promise<DirectorySize> {
     const startedMs = this.clock.monotonicMs();
     for (const [other, { againMs }] of this.#known) if (againMs <= startedMs) this.#known.delete(other);
     const known = this.#known.get(directory);
-    if (known !== undefined) return known.bytes;
-    const bytes = await sizeOf(directory, new Set());
+    if (known !== undefined) return known;
+    const seen = new Set<number>();
+    const size = { bytes: await sizeOf(directory, seen), inodes: seen.size };
     const endedMs = this.clock.monotonicMs();
-    this.#known.set(directory, { bytes, againMs: endedMs + (endedMs - startedMs) / busyShare });
-    return bytes;
+    this.#known.set(directory, { ...size, againMs: endedMs + (endedMs - startedMs) / busyShare });
+    return size;
   }
 }
 

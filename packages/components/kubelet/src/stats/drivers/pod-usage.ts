@@ -1,5 +1,6 @@
 // Measures pods: the runtime's sandbox statistics, with the start times, images and limits that the kubelet knows.
-import { stat } from "node:fs/promises";
+import { lstat, readdir } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import type * as wire from "@lenj/proto/cri";
 import type { corev1 } from "@lenj/proto/k8s";
 import { milliUnits, wholeUnits } from "../../cgroups/core/amount.js";
@@ -93,16 +94,19 @@ async function containerUsage(
             usedBytes: numberOf(writableLayer.usedBytes),
             inodesUsed: numberOf(writableLayer.inodesUsed),
           },
-    logs: await logUsage(record?.logPath ?? "", millis(cpu?.timestamp ?? 0n)),
+    logs: await readLogUsage(record?.logPath ?? "", millis(cpu?.timestamp ?? 0n)),
     cgroup,
     group: await readGroupCounters(cgroup),
     limits: { milliCPU: milliUnits(limits?.["cpu"]), memoryBytes: wholeUnits(limits?.["memory"]) },
   };
 }
 
-async function logUsage(path: string, atMs: number): Promise<FileSystemUsage | undefined> {
-  const file = path === "" ? undefined : await stat(path).catch(() => undefined);
-  return file === undefined ? undefined : { atMs, usedBytes: file.size, inodesUsed: 1 };
+/** All logs of the container count: the rotated ones, and those of its earlier runs. */
+export async function readLogUsage(path: string, atMs: number): Promise<FileSystemUsage | undefined> {
+  const names = path === "" ? undefined : await readdir(dirname(path)).catch(() => undefined);
+  if (names === undefined) return undefined;
+  const files = await Promise.all(names.map((name) => lstat(join(dirname(path), name)).catch(() => undefined)));
+  return { atMs, usedBytes: files.reduce((sum, file) => sum + (file?.blocks ?? 0) * 512, 0), inodesUsed: names.length };
 }
 
 function cpuUsage(cpu: wire.CpuUsage | undefined): CPUUsage | undefined {

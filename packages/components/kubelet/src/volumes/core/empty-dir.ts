@@ -18,6 +18,9 @@ export function planEmptyDir(source: corev1.EmptyDirVolumeSource, pod: corev1.Po
   const groupBit = gid === undefined ? 0 : 0o2000;
   const medium = source.medium ?? "";
   if (medium === "") return { medium: "disk", mode: 0o777 | groupBit, gid };
+  // No node has huge pages, so no pod on it requests any.
+  if (/^HugePages(-|$)/.test(medium))
+    throw new KubeletCoreError("CONFIG", `medium ${medium}: hugePages storage requested, but there is no resource request for huge pages`);
   if (medium !== "Memory") throw new KubeletCoreError("CONFIG", `unknown storage medium ${JSON.stringify(medium)}`);
   const bounds = [allocatableBytes, podLimits(pod)["memory"] ?? 0, wholeUnits(source.sizeLimit)].filter((bytes) => bytes > 0);
   return { medium: "memory", mode: 0o1777 | groupBit, gid, sizeBytes: bounds.length === 0 ? 0 : Math.min(...bounds) };

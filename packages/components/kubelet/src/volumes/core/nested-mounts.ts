@@ -6,13 +6,17 @@ import { podContainers } from "../../pods/core/containers.js";
 /** Relative to the volume's root, and never outside it. */
 export function nestedMountPoints(pod: corev1.Pod, volume: string): string[] {
   return podContainers(pod).flatMap(({ container: { volumeMounts = [] } }) => {
-    const wholes = volumeMounts.filter(({ name, subPath, subPathExpr }) => name === volume && !subPath && !subPathExpr).map(directoryOf);
     const directories = volumeMounts.map(directoryOf);
-    return wholes.flatMap((whole) =>
-      directories
-        .filter((directory) => directory !== whole && directory.startsWith(whole))
-        .map((directory) => directory.slice(whole.length, -1)),
-    );
+    // Also below the mount of a subPath, although the directory is then made at the volume's root.
+    return volumeMounts
+      .filter(({ name }) => name === volume)
+      .map(directoryOf)
+      .flatMap((own) => {
+        const below = directories.filter((directory) => directory !== own && directory.startsWith(own));
+        return below
+          .filter((one) => !below.some((other) => other !== one && one.startsWith(other)))
+          .map((one) => one.slice(own.length, -1));
+      });
   });
 }
 

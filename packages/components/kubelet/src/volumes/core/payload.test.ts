@@ -137,5 +137,6 @@ describe("commonRunAsUser", () => {
     [pod({ securityContext: { runAsUser: 5 } }), 5],
     [pod({ containers: [container("a", { securityContext: { runAsUser: 5 } }), container("b")] }), undefined],
     [pod({}), undefined],
+    [pod({ securityContext: { runAsUser: 5 }, ephemeralContainers: [{ name: "debug", securityContext: { runAsUser: 0 } }] }), undefined],
   ])("of %j is %s", (wanted, user) => expect(commonRunAsUser(wanted)).toBe(user));
 });

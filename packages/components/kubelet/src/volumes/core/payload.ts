@@ -96,7 +96,7 @@ function addProjection(payload: Payload, source: corev1.VolumeProjection, mode: 
 
 /** The user that every container of the pod runs as, if it is one: files may then belong to it. */
 export function commonRunAsUser(pod: corev1.Pod): number | undefined {
-  const containers = [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])];
+  const containers = [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? []), ...(pod.spec?.ephemeralContainers ?? [])];
   const users = new Set(containers.map((container) => container.securityContext?.runAsUser ?? pod.spec?.securityContext?.runAsUser));
   return users.size === 1 ? [...users][0] : undefined;
 }

@@ -94,7 +94,8 @@ describe("planEmptyDir()", () => {
   });
 
   it("refuses media that the node lacks", () => {
-    expect(() => planEmptyDir({ medium: "HugePages" }, pod({}), 0)).toThrow('unknown storage medium "HugePages"');
+    expect(() => planEmptyDir({ medium: "HugePages" }, pod({}), 0)).toThrow("no resource request for huge pages");
+    expect(() => planEmptyDir({ medium: "SSD" }, pod({}), 0)).toThrow('unknown storage medium "SSD"');
   });
 });
 

@@ -207,13 +207,25 @@ it("lets go of a volume when the last pod that waited for its attachment is gone
 
 it.each([
   [{ nodeAllocatableUpdatePeriodSeconds: 10 }, "AttachLimitError", ["refresh"]],
-  [{}, "Error", []],
+  [{}, "NotAttachedError", []],
 ])("with the driver %j, an attachment that the node has no room for ends in %s after two minutes", async (spec, name, expected) => {
   const { volumes, story, pass } = start(spec);
   const status = { attached: false, attachError: { errorCode: 8, message: "full" } };
   jest.spyOn(volumes.options.client, "get").mockResolvedValue({ status } as never);
-  await expect(volumes.setUp(source, named("a"), signal)).rejects.toMatchObject({ name: "Error", message: "full" });
+  await expect(volumes.setUp(source, named("a"), signal)).rejects.toMatchObject({ name: "NotAttachedError", message: "full" });
   await pass(123_000);
   await expect(volumes.setUp(source, named("a"), signal)).rejects.toMatchObject({ name });
   expect(story).toEqual(expected);
+});
+
+it.each([
+  [false, "stage", "attacher.MountDevice failed to create newCsiDriverClient"],
+  [true, "publish", "mounter.SetUpAt failed to get CSI client"],
+])("says at which step a driver is missing (inline: %s)", async (isInline, step, what) => {
+  const { volumes, leave } = start({ attachRequired: false });
+  leave();
+  await expect(volumes.setUp({ ...source, isInline }, named("a"), signal)).rejects.toMatchObject({
+    step,
+    message: `kubernetes.io/csi: ${what}: no disk`,
+  });
 });

@@ -18,7 +18,7 @@ import { podUID } from "../../pods/core/identity.js";
 import type { APIObjects, PodTokens, ReadyVolume } from "../../pods/pod-ports.js";
 import type { FileSystemUsage } from "../../stats/core/usage.js";
 import { accessModeNumber, type CSISource, isToOwn, lifecycleProblem, volumeContext } from "../core/csi/source.js";
-import { AttachLimitError } from "../core/volume-error.js";
+import { AttachLimitError, NotAttachedError, StepError } from "../core/volume-error.js";
 import { type CSIAbility, type CSIClient, csiTimeoutMs } from "./csi-client.js";
 import type { CSIDisk, PublishedVolume, StagedVolume } from "./csi-disk.js";
 
@@ -40,6 +40,7 @@ const attachPollMs = 500;
 /** A pod waits this long for its volumes before a full node fails it. Upstream: podAttachAndMountTimeout. */
 const attachLimitWaitMs = 123_000;
 const resourceExhausted = 8;
+const logPrefix = "kubernetes.io/csi: ";
 /** After a failure, twice as long each time. */
 const [unstageRetryMsMin, unstageRetryMsMax] = [500, 120_000];
 
@@ -95,12 +96,14 @@ export class CSIVolumes {
   async setUp(source: CSISource, pod: corev1.Pod, signal: AbortSignal): Promise<ReadyVolume> {
     const { disk } = this.options;
     const driver = await this.#driver(source, signal);
-    const problem = lifecycleProblem(source, driver);
-    if (problem !== undefined) throw new Error(problem);
+
     const target = disk.targetPath(source, podUID(pod));
     const ready = { path: target, isReadOnly: source.isReadOnly, isDevice: source.isBlock, isAlive: true };
     const isThere = await disk.isSetUp(target);
     if (isThere && driver?.spec?.requiresRepublish !== true) return ready;
+    const problem = lifecycleProblem(source, driver);
+    if (source.isInline) this.#client(source);
+    if (problem !== undefined) throw new Error(`${logPrefix}mounter.SetupAt failed to check volume lifecycle mode: ${problem}`);
     const isAttached = !source.isInline && needsAttaching(driver);
     if (isAttached) this.#use(source, pod);
     // Not in turn with others: it may take minutes.
@@ -108,14 +111,16 @@ export class CSIVolumes {
     return this.#inTurn(source, async () => {
       const use = { ...(await this.#open(source, pod, signal)), driver, publishContext };
       await disk.preparePublishing(source, podUID(pod));
-      if (!isThere) await this.#stage(use);
+      if (!isThere)
+        await this.#stage(use).catch((cause: Error) => {
+          throw new StepError("stage", cause.message, { cause });
+        });
       this.#abandoned.delete(nameOf(source));
       await this.#publish(use);
-      if (isThere) return ready;
       const { fsGroup, fsGroupChangePolicy } = pod.spec?.securityContext ?? {};
       if (fsGroup !== undefined && !use.abilities.has("VOLUME_MOUNT_GROUP") && isToOwn(source, driver, fsGroup))
         await disk.giveToGroup(target, fsGroup, fsGroupChangePolicy !== "OnRootMismatch");
-      await disk.finish(target);
+      if (!isThere) await disk.finish(target);
       return ready;
     });
   }
@@ -133,9 +138,7 @@ export class CSIVolumes {
         volumeCapability: capability,
         secrets: await this.#secret(source.secrets.expand, "NodeExpandSecretRef", signal),
       };
-      await client.expand(request, signal).catch((error: unknown) => {
-        throw new Error(`Expander.NodeExpand failed to expand the volume : ${describeCRIError(error)}`, { cause: error });
-      });
+      await client.expand(request, signal);
       return true;
     });
   }
@@ -143,9 +146,9 @@ export class CSIVolumes {
   /** What the drivers say of a pod's volumes, by the path that they are at; those whose driver does not say are absent. */
   async measure(uid: string, signal: AbortSignal): Promise<Map<string, Omit<FileSystemUsage, "atMs">>> {
     const measured = new Map<string, Omit<FileSystemUsage, "atMs">>();
-    for (const { driver, volumeHandle, target, isBlock } of await this.options.disk.published(uid)) {
+    for (const { driver, volumeHandle, target } of await this.options.disk.published(uid)) {
       const client = this.options.drivers.get(driver);
-      if (isBlock || !(await client.abilities(signal)).has("GET_VOLUME_STATS")) continue;
+      if (!(await client.abilities(signal)).has("GET_VOLUME_STATS")) continue;
       const { usage } = await client.measure({ volumeId: volumeHandle, volumePath: target, stagingTargetPath: "" }, signal).catch(rethrow);
       measured.set(target, usageOf(usage));
     }
@@ -175,8 +178,18 @@ export class CSIVolumes {
     return this.#lock.run(`${driver}^${volumeHandle}`, work);
   }
 
+  #client({ driver, isInline, isBlock }: CSISource): CSIClient {
+    try {
+      return this.options.drivers.get(driver);
+    } catch (cause) {
+      const caller = isInline ? "mounter.SetUpAt" : isBlock ? "blockMapper.SetUpDevice" : undefined;
+      const what = caller ? `${caller} failed to get CSI client` : "attacher.MountDevice failed to create newCsiDriverClient";
+      throw new StepError(isInline ? "publish" : "stage", `${logPrefix}${what}: ${(cause as Error).message}`, { cause });
+    }
+  }
+
   async #open(source: CSISource, pod: corev1.Pod, signal: AbortSignal): Promise<Opened> {
-    const client = this.options.drivers.get(source.driver);
+    const client = this.#client(source);
     const abilities = await client.abilities(signal).catch(rethrow);
     const group = abilities.has("VOLUME_MOUNT_GROUP") ? (pod.spec?.securityContext?.fsGroup ?? "") : "";
     const mount = { fsType: source.fsType, mountFlags: [...source.mountOptions], volumeMountGroup: String(group) };
@@ -215,7 +228,7 @@ export class CSIVolumes {
 
   async #publish({ source, pod, driver, client, abilities, target, capability, publishContext, signal }: Use): Promise<void> {
     const secrets = await this.#secret(source.secrets.publish, "NodePublishSecretRef", signal);
-    const tokens = await this.#tokens(driver, pod, signal);
+    const tokens = source.isBlock ? {} : await this.#tokens(driver, pod, signal);
     const tellsSecretly = driver?.spec?.serviceAccountTokenInSecrets === true;
     await client
       .publish(
@@ -311,14 +324,14 @@ export class CSIVolumes {
       const attachment = await client
         .get<storagev1.VolumeAttachment>(resources.volumeAttachments, { name }, { signal })
         .catch(ignoring(isNotFound));
-      if (attachment?.metadata?.deletionTimestamp !== undefined) throw new Error("volume attachment is being deleted");
+      if (attachment?.metadata?.deletionTimestamp !== undefined) throw new NotAttachedError("volume attachment is being deleted");
       if (attachment?.status?.attached === true) return attachment.status.attachmentMetadata ?? {};
       if (attachment?.status?.attachError !== undefined)
         throw await this.#attachFailure(source, pod, attachment.status.attachError, signal);
       // Drivers may say late that they do without.
       if (!needsAttaching(await this.#driver(source, signal))) return {};
       if (clock.monotonicMs() >= deadlineMs)
-        throw new Error(`timed out waiting for external-attacher of ${driver} CSI driver to attach volume ${volumeHandle}`);
+        throw new NotAttachedError(`timed out waiting for external-attacher of ${driver} CSI driver to attach volume ${volumeHandle}`);
       await delay(clock, attachPollMs, signal);
     }
   }
@@ -332,8 +345,8 @@ export class CSIVolumes {
   ): Promise<Error> {
     const { clock, drivers, logger } = this.options;
     const waitedMs = clock.monotonicMs() - (this.#wantedSinceMs.get(podUID(pod)) ?? Number.POSITIVE_INFINITY);
-    if (errorCode !== resourceExhausted || waitedMs < attachLimitWaitMs) return new Error(message);
-    if (!(await this.#driver(source, signal))?.spec?.nodeAllocatableUpdatePeriodSeconds) return new Error(message);
+    if (errorCode !== resourceExhausted || waitedMs < attachLimitWaitMs) return new NotAttachedError(message);
+    if (!(await this.#driver(source, signal))?.spec?.nodeAllocatableUpdatePeriodSeconds) return new NotAttachedError(message);
     await drivers
       .refresh(source.driver, signal)
       .catch((error: unknown) =>
@@ -346,7 +359,10 @@ export class CSIVolumes {
     if (reference === undefined) return {};
     const { namespace = "", name = "" } = reference;
     const secret = await this.options.objects.get<corev1.Secret>(resources.secrets, namespace, name, signal);
-    if (secret === undefined) throw new Error(`fetching ${field} ${namespace}/${name} failed: secrets ${JSON.stringify(name)} not found`);
+    if (secret === undefined)
+      throw new Error(
+        `fetching ${field} ${namespace}/${name} failed: ${logPrefix}failed to find the secret ${name} in the namespace ${namespace} with error: secrets ${JSON.stringify(name)} not found`,
+      );
     return Object.fromEntries(Object.entries(secret.data ?? {}).map(([key, text]) => [key, Buffer.from(text, "base64").toString("utf8")]));
   }
 

@@ -4,7 +4,7 @@
 // F2. Nodes of a lab share a kernel. They take turns by a lock on the volume's path, so that `mount` finds the loop device that another one
 //     has for the file: one file system, however many mount it. The device goes with the last mount, after a crash too.
 // F3. What another pod of the node has mounted keeps its owners and modes.
-import { mkdir } from "node:fs/promises";
+import { mkdir, stat } from "node:fs/promises";
 import { diskFileOf } from "@lenj/api/volume-matching";
 import { KeyedLock } from "@lenj/base";
 import { runCommand } from "../../drivers/run-command.js";
@@ -61,18 +61,20 @@ export const fileSystems: FileSystems = {
   grow: (volume) => runLocked("growing", volume.kind === "device" ? growDevice : growFile, volume),
 };
 
-async function mount(volume: FileSystemVolume, target: string): Promise<void> {
-  if (await isMountPoint(target)) return;
+async function mount(volume: FileSystemVolume, target: string): Promise<number | undefined> {
+  if (await isMountPoint(target)) return undefined;
   await mkdir(target, { recursive: true, mode: 0o750 });
   await (volume.kind === "directory"
     ? bindDirectory(volume, target)
     : runLocked("mount", volume.kind === "device" ? mountDevice : mountFile, volume, target));
-  if (volume.group === undefined || (await isOfAnotherPod(target))) return;
+  if (volume.group === undefined) return undefined;
+  if (await isOfAnotherPod(target)) return (await stat(target)).gid;
   await giveToGroup(target, volume.group.id, volume.group.always).catch(async (error: unknown) => {
     // Else the next try would take it for done.
     await unmount(target);
     throw error;
   });
+  return undefined;
 }
 
 function bindDirectory({ path, mountOptions }: FileSystemVolume, target: string): Promise<void> {

@@ -2,13 +2,14 @@
 //
 // Owns:  <root>/pods/<uid> and every mount below it.
 // V4. A pod's directory is removed only when nothing is mounted below it any more.
-import { existsSync, mkdirSync, readFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, statSync } from "node:fs";
 import { readdir, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { attempt, countMappedIDs } from "@lenj/base";
-import type { ApiClient } from "@lenj/client";
+import { attempt, countMappedIDs, type Logger } from "@lenj/base";
+
 import { removeTree } from "@lenj/component-base";
 import { claimPlugin } from "../claim.js";
+import type { ExpansionPorts } from "../claim-expansion.js";
 import type { CSIVolumes } from "../csi/csi-volumes.js";
 import { inlinePlugin } from "../csi/inline-plugin.js";
 import type { ContentSources } from "../payload-sources.js";
@@ -24,8 +25,10 @@ import { MemoryDirectories } from "./tmpfs.js";
 
 export function openVolumeDisk(
   rootDirectory: string,
-  { csi, client, ...sources }: ContentSources & { readonly csi: CSIVolumes; readonly client: ApiClient },
+  { objects, tokens, logger, ...host }: ContentSources & ExpansionPorts & { readonly csi: CSIVolumes; readonly logger: Logger },
 ): VolumePlace {
+  const { csi } = host;
+  const sources = { objects, tokens };
   const pods = join(rootDirectory, "pods");
   const memory = new MemoryDirectories(rootDirectory);
   const onDisk = contentPlugin(sources);
@@ -39,7 +42,7 @@ export function openVolumeDisk(
       "downward-api": onDisk,
       projected: inMemory,
       csi: announcing(inlinePlugin(csi)),
-      claim: announcing(claimPlugin({ objects: sources.objects, preparePath: prepareHostPath, host: { csi, fileSystems, client } })),
+      claim: announcing(claimPlugin({ objects, preparePath: prepareHostPath, host: { ...host, fileSystems } })),
     },
     idCounts: { users: countIDs("uid_map"), groups: countIDs("gid_map") },
     directoryOf: (uid) => join(pods, uid, "volumes"),
@@ -61,7 +64,14 @@ export function openVolumeDisk(
     present: () => readdir(pods).catch(() => []),
     mountSubPath: async ({ uid, path, subPath, volumeName, containerName, position }) => {
       const target = join(pods, uid, "volume-subpaths", volumeName, containerName, String(position));
-      await mountSubPath(path, subPath, target);
+      // The cause is not in the message, because it would tell the pod about the node's files.
+      await mountSubPath(path, subPath, target).catch((cause: unknown) => {
+        logger.warn("Failed to mount a subPath", { path, subPath, error: cause });
+        const what = lacks(join(path, subPath)) ? "create subPath directory" : "prepare subPath";
+        throw new Error(`failed to ${what} for volumeMount ${JSON.stringify(volumeName)} of container ${JSON.stringify(containerName)}`, {
+          cause,
+        });
+      });
       return target;
     },
     readFile: readVolumeFile,
@@ -70,3 +80,5 @@ export function openVolumeDisk(
 
 /** A kernel without user namespaces has no maps, and all IDs. */
 const countIDs = (map: string): number => countMappedIDs(attempt(() => readFileSync(`/proc/self/${map}`, "utf8")) ?? "0 0 4294967295");
+
+const lacks = (path: string): boolean => attempt(() => statSync(path, { throwIfNoEntry: false }) === undefined) === true;

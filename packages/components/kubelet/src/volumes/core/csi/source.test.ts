@@ -63,6 +63,7 @@ it.each([
 describe("isToOwn()", () => {
   it.each([
     ["a group's volume with a file system type", persistent, undefined, true],
+    ["one for a single pod", { ...persistent, accessModes: ["ReadWriteOncePod"] }, undefined, true],
     ["one without a type", { ...persistent, fsType: "" }, undefined, false],
     ["one that many nodes write", { ...persistent, accessModes: ["ReadWriteMany"] }, undefined, false],
     ["any, by policy File", { ...persistent, fsType: "" }, driver({ fsGroupPolicy: "File" }), true],

@@ -100,5 +100,8 @@ export function accessModeNumber({ accessModes: modes }: CSISource, isFine: bool
 export function isToOwn(source: CSISource, driver: storagev1.CSIDriver | undefined, group: number | undefined): boolean {
   const policy = driver?.spec?.fsGroupPolicy ?? "ReadWriteOnceWithFSType";
   if (group === undefined || source.isReadOnly || source.isBlock || policy === "None") return false;
-  return policy === "File" || (source.fsType !== "" && source.accessModes.includes("ReadWriteOnce"));
+  return (
+    policy === "File" ||
+    (source.fsType !== "" && source.accessModes.some((mode) => mode === "ReadWriteOnce" || mode === "ReadWriteOncePod"))
+  );
 }

@@ -19,7 +19,6 @@ import {
   readFileSync,
   readlinkSync,
   renameSync,
-  statSync,
   symlinkSync,
   unlinkSync,
   writeFileSync,
@@ -45,7 +44,7 @@ export function shownIn(directory: string): string | undefined {
 /** True when something was written. */
 export function writeAtomically(directory: string, payload: Payload, owner: Ownership = {}): boolean {
   const before = shownIn(directory);
-  if (before !== undefined && isSame(join(directory, before), payload, owner)) return false;
+  if (before !== undefined && isSame(join(directory, before), payload)) return false;
   const fresh = join(directory, `..${stamp()}.${randomInt(2 ** 32)}`);
   mkdirSync(fresh);
   for (const [path, file] of payload) {
@@ -91,13 +90,11 @@ function effectiveMode(mode: number, owner: Ownership): number {
   return owner.gid === undefined ? mode : mode | 0o440;
 }
 
-function isSame(directory: string, payload: Payload, owner: Ownership): boolean {
+function isSame(directory: string, payload: Payload): boolean {
   if (!existsSync(directory) || filesBelow(directory).length !== payload.size) return false;
   for (const [path, file] of payload) {
     const target = join(directory, path);
-    const status = existsSync(target) ? statSync(target) : undefined;
-    if (status === undefined || (status.mode & 0o777) !== effectiveMode(file.mode, owner)) return false;
-    if (Buffer.compare(readFileSync(target), file.content) !== 0) return false;
+    if (!existsSync(target) || Buffer.compare(readFileSync(target), file.content) !== 0) return false;
   }
   return true;
 }
