@@ -7,7 +7,7 @@ import { describeCRIError } from "../cri/core/errors.js";
 import type { cri as wire } from "../cri/core/messages.js";
 import { latestContainer, type PodRuntimeState } from "../cri/core/runtime-state.js";
 import { sandboxConfig } from "../cri/core/sandbox-config.js";
-import { NotAttachedError, VolumeError } from "../volumes/core/volume-error.js";
+import { failureEvents, VolumeError } from "../volumes/core/volume-error.js";
 import { startContainer } from "./container-starter.js";
 import type { Backoff } from "./core/backoff.js";
 import { restartingAllContainers, type WaitingReason } from "./core/container-status.js";
@@ -74,19 +74,14 @@ export class PodSyncer {
     await ports.files.prepare(podIdentity(pod));
     const resize = await resizePod(ports, input);
     const facts = this.#facts(pod, input.runtime);
-    const failedMount = (error: VolumeError): void =>
-      ports.events.record(
-        pod,
-        "Warning",
-        "FailedMount",
-        `MountVolume.SetUp failed for volume ${JSON.stringify(error.volume)} : ${error.message}`,
-      );
+    const warn = (errors: readonly VolumeError[]): void => {
+      for (const [reason, message] of failureEvents(errors)) ports.events.record(pod, "Warning", reason, message);
+    };
     const { volumes, stale } = await ports.volumes.prepare(facts, interrupt).catch((error: unknown) => {
-      for (const one of error instanceof VolumeError ? [error, ...error.others] : [])
-        if (!(one.cause instanceof NotAttachedError)) failedMount(one);
+      if (error instanceof VolumeError) warn([error, ...error.others]);
       throw error;
     });
-    for (const error of stale) failedMount(error);
+    warn(stale);
     interrupt.throwIfAborted();
     const nowMs = ports.clock.wallMs();
     const { runtime, findings, backoff, applied } = input;
