@@ -145,8 +145,7 @@ function planEnvironment(inputs: ProcessInputs, account: Account): string[] {
     if (equals < 0) env.delete(entry);
     else env.set(entry.slice(0, equals), entry.slice(equals + 1));
   }
-  // containerd hands the values to runc as JSON, where each byte that is not UTF-8 becomes U+FFFD.
-  for (const { key, value } of config.envs) env.set(key, decodeLossless(value).replace(/\p{Surrogate}/gu, "\ufffd"));
+  for (const { key, value } of config.envs) env.set(key, decodeLossless(value));
   if (!env.get("HOME")) env.set("HOME", account.home);
   return [...env].map(([name, value]) => `${name}=${value}`);
 }

@@ -2,6 +2,7 @@
 //
 // The order is that of runc's init: bounding set, then identity with kept capabilities, then the final sets; the
 // filter goes in early when it needs CAP_SYS_ADMIN and as late as possible under no_new_privs.
+import { encodeLossless } from "@lenj/base/bytes";
 import {
   AT_FDCWD,
   CAPABILITY_VERSION_3,
@@ -81,7 +82,7 @@ export function emitProcess(program: Program, spec: ProcessSpec, diesWithParent:
   const invalid = spec.env.find((entry) => entry.includes("\0"))?.split("=")[0];
   if (invalid !== undefined)
     throw new RuntimeError("UNKNOWN", `invalid environment variable ${JSON.stringify(invalid)}: contains nul byte (\\x00)`);
-  const env = program.textArray(spec.env);
+  const env = program.words([...spec.env.map((entry) => program.bytes(encodeLossless(`${entry}\0`))), 0]);
   for (const executable of spec.executables) {
     const [path, failed, next] = [program.text(executable), program.label(), program.label()];
     program.call("execve", [path, argv, env], { onError: failed });

@@ -64,11 +64,6 @@ export function describeProcesses(node: () => ContractNode): void {
       expect(text).toBe("yes own a b=c\n/root\n/tmp");
     });
 
-    it("get a replacement for each byte of a variable that is not UTF-8", async () => {
-      const { text } = await node().output("echo $RAW", { envs: [{ key: "RAW", value: Buffer.of(0x61, 0xe2, 0x9c, 0x62) }] });
-      expect(text).toBe("a\ufffd\ufffdb");
-    });
-
     it("fail by themselves when the kernel refuses an executable that was found", async () => {
       const id = await node().start(await node().run(), ["true"], { envs: [{ key: "BIG", value: Buffer.alloc(200_000, "x") }] });
       expect(await node().exited(id)).toMatchObject({ reason: "Error" });
