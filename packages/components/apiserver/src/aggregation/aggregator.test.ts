@@ -1,4 +1,5 @@
 // Discovery with extension servers, whose responses the test decides.
+
 import { builtinResources } from "@lenj/api";
 import { silentLogger, TaskGroup } from "@lenj/base";
 import { type AggregatedDiscovery, aggregatedDiscovery, groupDeclarations } from "../core/discovery.js";
@@ -7,6 +8,7 @@ import { startTestAssembly, type TestAssembly } from "../testing/test-assembly.j
 import { TestFront } from "../testing/test-front.js";
 import { Aggregator } from "./aggregator.js";
 import type { APIService } from "./availability.js";
+import { resourcesOfLegacy } from "./remote-group.js";
 
 const apiServices = { group: "apiregistration.k8s.io", resource: "apiservices" };
 const { signal } = new AbortController();
@@ -99,4 +101,17 @@ it("finds a server unavailable as soon as its Service is gone", async () => {
   await new Promise(setImmediate);
   await tasks.close();
   expect(writes.at(-1)).toMatchObject({ status: { conditions: [{ status: "False", reason: "ServiceNotFound" }] } });
+});
+
+it("lists a subresource of legacy discovery that has no resource", () => {
+  expect(
+    resourcesOfLegacy({ resources: [{ name: "pods/requests", namespaced: true, kind: "MetricValueList", verbs: ["get"] }] }),
+  ).toMatchObject([
+    {
+      resource: "pods",
+      scope: "Namespaced",
+      responseKind: { kind: "" },
+      subresources: [{ subresource: "requests", responseKind: { group: "", version: "", kind: "MetricValueList" } }],
+    },
+  ]);
 });

@@ -170,7 +170,7 @@ export class Aggregator {
     deadline.cancel();
     const [legacy, aggregated, openapi] = results.map((result) => (result.status === "fulfilled" ? result.value : undefined));
     const version = unknownVersion(service);
-    const resources = attempt(() => resourcesOfAggregated(aggregated, version) ?? resourcesOfLegacy(legacy, version));
+    const resources = attempt(() => resourcesOfAggregated(aggregated, version) ?? resourcesOfLegacy(legacy));
     const { paths } = (openapi ?? {}) as { paths?: Readonly<Record<string, { serverRelativeURL?: string }>> };
     const [probe] = results;
     return [

@@ -35,33 +35,33 @@ export function resourcesOfAggregated(document: unknown, { group, version }: Rem
 }
 
 /** From an APIResourceList; undefined for any other document. */
-export function resourcesOfLegacy(document: unknown, { group, version }: RemoteVersion): object[] | undefined {
+export function resourcesOfLegacy(document: unknown): object[] | undefined {
   const listed = isJSONObject(document) ? document["resources"] : undefined;
   if (!Array.isArray(listed)) return undefined;
   const all = listed as unknown as LegacyResource[];
-  const kindOf = (resource: LegacyResource): object => ({
-    group: resource.group || group,
-    version: resource.version || version,
-    kind: resource.kind ?? "",
+  const kindOf = ({ group = "", version = "", kind = "" }: LegacyResource): object => ({ group, version, kind });
+  const parents = new Map(all.flatMap((resource) => (resource.name && !resource.name.includes("/") ? [[resource.name, resource]] : [])));
+  // A subresource may lack its resource, as all of custom.metrics.k8s.io do.
+  for (const { name = "", namespaced = false } of all) {
+    const [parent = ""] = name.split("/");
+    if (parent !== "" && !parents.has(parent)) parents.set(parent, { name: parent, namespaced });
+  }
+  return [...parents.values()].map((resource) => {
+    const prefix = `${resource.name}/`;
+    const subresources = all
+      .filter(({ name }) => name?.startsWith(prefix))
+      .map((sub) => ({ subresource: sub.name?.slice(prefix.length), responseKind: kindOf(sub), verbs: sub.verbs ?? [] }));
+    return {
+      resource: resource.name,
+      responseKind: kindOf(resource),
+      scope: resource.namespaced === true ? "Namespaced" : "Cluster",
+      singularResource: resource.singularName ?? "",
+      verbs: resource.verbs ?? [],
+      ...(resource.shortNames && { shortNames: resource.shortNames }),
+      ...(resource.categories && { categories: resource.categories }),
+      ...(subresources.length > 0 && { subresources }),
+    };
   });
-  return all
-    .filter(({ name = "" }) => name !== "" && !name.includes("/"))
-    .map((resource) => {
-      const prefix = `${resource.name}/`;
-      const subresources = all
-        .filter(({ name }) => name?.startsWith(prefix))
-        .map((sub) => ({ subresource: sub.name?.slice(prefix.length), responseKind: kindOf(sub), verbs: sub.verbs ?? [] }));
-      return {
-        resource: resource.name,
-        responseKind: kindOf(resource),
-        scope: resource.namespaced === true ? "Namespaced" : "Cluster",
-        singularResource: resource.singularName ?? "",
-        verbs: resource.verbs ?? [],
-        ...(resource.shortNames && { shortNames: resource.shortNames }),
-        ...(resource.categories && { categories: resource.categories }),
-        ...(subresources.length > 0 && { subresources }),
-      };
-    });
 }
 
 /** The index at /openapi/v3 with the documents of other servers. */

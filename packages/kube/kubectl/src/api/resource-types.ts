@@ -23,8 +23,9 @@ export async function discover(
   const documents = await Promise.all(["/api", "/apis"].map((path) => get(path, aggregatedDiscovery)));
   const types: ResourceType[] = [];
   for (const { metadata, versions = [] } of documents.flatMap(({ items }) => items ?? []))
+    // An entry without a kind only holds subresources.
     for (const { version = "", resources = [] } of versions)
-      for (const entry of resources)
+      for (const entry of resources.filter(({ responseKind }) => responseKind?.kind))
         types.push({
           ...entry,
           resource: entry.resource ?? "",
