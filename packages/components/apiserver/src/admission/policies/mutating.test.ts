@@ -78,7 +78,7 @@ describe("MutatingAdmissionPolicies", () => {
     expect(await post("/api/v1/namespaces/default/pods", { ...pod, metadata: { name: "q" } })).toMatchObject({
       code: 403,
       reason: "Invalid",
-      message: expect.stringContaining("may not mutate atomic arrays, maps or structs: .spec.containers[].args"),
+      message: expect.stringContaining("may not mutate atomic arrays, maps or structs: .spec.containers[0].args"),
     });
   });
 

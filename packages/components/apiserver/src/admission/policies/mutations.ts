@@ -65,11 +65,12 @@ export function applyOver(
 function atomicParts(shape: Shape | undefined, value: JSONValue, path: string): string[] {
   if (Array.isArray(value)) {
     if (shape?.kind !== "list" || shape.relation === "atomic") return [path];
-    return value.flatMap((item) => atomicParts(shape.items, item, `${path}[]`));
+    return value.flatMap((item, i) => atomicParts(shape.items, item, `${path}[${i}]`));
   }
   if (typeof value !== "object" || value === null || shape?.kind !== "map") return [];
   if (shape.atomic) return [path];
+  // Upstream looks only into the fields that the schema declares.
   return Object.entries(value).flatMap(([name, part]) =>
-    atomicParts(shape.declared(name) ?? shape.others, part as JSONValue, `${path}.${name}`),
+    shape.declared(name) === undefined ? [] : atomicParts(shape.declared(name), part as JSONValue, `${path}.${name}`),
   );
 }
