@@ -60,6 +60,16 @@ function claimsOf(token: string): Record<string, unknown> & { exp: number } {
 }
 
 describe("token requests", () => {
+  it.each([
+    [true, "sa-uid"],
+    [false, undefined],
+  ])("name the account's UID if that is validated: %s", async (checksUID, uid) => {
+    const { reader, clock } = setting();
+    const handler = tokenRequestHandler(keys, { ...settings, checksUID }, { reader, clock, random: new SeededRandom(1) });
+    const response = await handler({ user: { username: "u", groups: [] }, namespace: "ns", name: "sa", object: {}, dryRun: false, signal });
+    expect(response.metadata?.uid).toBe(uid);
+  });
+
   it("are shortened to the server's maximum, and extended for pods only if it allows that", async () => {
     const { request, clock } = setting(keys, { secondsMax: 7_200, isExtending: false });
     expect((await request({ expirationSeconds: 86_400 })).expirationTimestamp).toBe("2026-01-01T02:00:00Z");

@@ -42,7 +42,13 @@ export function tokenRequestHandler(
     if (asked < shortestSeconds) throw invalidDuration(asked, "may not specify a duration less than 10 minutes");
     if (asked > longestSeconds) throw invalidDuration(asked, "may not specify a duration larger than 2^32 seconds");
     const audiences = (request.spec?.audiences ?? []).length > 0 ? [...(request.spec?.audiences ?? [])] : [...settings.audiences];
-    const metadata = { ...request.metadata, name, namespace, uid: wantedUID || accountUID, creationTimestamp: formatTime(clock.wallMs()) };
+    const metadata = {
+      ...request.metadata,
+      name,
+      namespace,
+      uid: settings.checksUID === false ? wantedUID : accountUID,
+      creationTimestamp: formatTime(clock.wallMs()),
+    };
     const completed = { ...request, metadata, spec: { ...request.spec, audiences, expirationSeconds: asked } };
     await validate?.(completed);
     // Clients in Go send null for what they leave out.
