@@ -22,8 +22,8 @@ export async function discover(
 ): Promise<ResourceType[]> {
   const documents = await Promise.all(["/api", "/apis"].map((path) => get(path, aggregatedDiscovery)));
   const types: ResourceType[] = [];
+  // An entry without a kind only holds subresources.
   for (const { metadata, versions = [] } of documents.flatMap(({ items }) => items ?? []))
-    // An entry without a kind only holds subresources.
     for (const { version = "", resources = [] } of versions)
       for (const entry of resources.filter(({ responseKind }) => responseKind?.kind))
         types.push({
