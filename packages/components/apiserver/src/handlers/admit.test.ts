@@ -2,6 +2,7 @@ import { forbidden, type KubernetesObject } from "@lenj/apimachinery";
 import type { AdmissionPlugin } from "../admission/ports.js";
 import { startTestAssembly } from "../testing/test-assembly.js";
 import { createObject } from "./create.js";
+import { patchObject } from "./patch.js";
 import { replaceObject } from "./update.js";
 
 const options = { dryRun: false, fieldManager: "tester", fieldValidation: "Strict" } as const;
@@ -37,6 +38,21 @@ describe("admitWrite()", () => {
     for (const data of [{ a: "1", b: "1" }, { a: "2", b: "1" }, { a: "2" }])
       await replaceObject(test.handlerContext, test.call("configmaps", { name: "a" }), configMap(data), options);
     expect(changes).toEqual([true, false, false, false, true, false, false, false]);
+  });
+
+  it("counts no change for an apply that owns nothing", async () => {
+    const changes: boolean[] = [];
+    const idle = plugin("Idle", { admit: ({ object, replaceObject: replace }) => void changes.push(replace({ ...object })) });
+    await using test = await startTestAssembly({ plugins: [idle] });
+    const patch = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "a" } };
+    await patchObject(test.handlerContext, test.call("configmaps", { name: "a" }), {
+      type: "apply",
+      patch,
+      text: "",
+      force: false,
+      options,
+    });
+    expect(changes).toEqual([false]);
   });
 
   it("puts the errors of a plugin's check before those of the kind", async () => {

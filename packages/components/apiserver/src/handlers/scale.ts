@@ -108,14 +108,16 @@ function checkScale(call: Call, scale: Scale & KubernetesObject, uid: string | u
 }
 
 function replicasPaths(context: HandlerContext, call: Call): ReplicasPaths {
-  const { declaration } = call.endpoint;
+  const { declaration, resource } = call.endpoint;
+  const has = (apiVersion: string): boolean => resource.codec.hasKind({ ...parseAPIVersion(apiVersion), kind: declaration.gvk.kind });
   return {
     apiVersion: apiVersionOf(declaration.gvk),
+    has,
     of: (apiVersion) => {
       const { group, version } = parseAPIVersion(apiVersion);
       const other = context.resources().find(group, version, declaration.plural)?.declaration ?? declaration;
       const scale = findSubresource(other, "scale")?.scale;
-      return scale && replicasPathOf(scale);
+      return scale && has(apiVersion) ? replicasPathOf(scale) : undefined;
     },
   };
 }

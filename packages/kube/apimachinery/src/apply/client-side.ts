@@ -64,7 +64,7 @@ function withoutAnnotation(config: JSONObject): JSONObject {
 }
 
 /** JSON as Go writes maps: by key, and safe within HTML. */
-function sortedJSON(value: JSONValue): string {
+export function sortedJSON(value: JSONValue): string {
   const text = stringifyExactJSON(withSortedKeys(value));
   return text.replace(/[<>&\u2028\u2029]/g, (found) => `\\u${found.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }

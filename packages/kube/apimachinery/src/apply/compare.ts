@@ -2,7 +2,9 @@
 //
 // C1. What is equal costs one walk and no memory; names of list elements are made only where a list differs.
 // Source: sigs.k8s.io/structured-merge-diff typed/compare.go.
+
 import { equalJSON, groupBy } from "@lenj/base";
+import { hasGivenEmpty } from "../meta/given-empty.js";
 import type { JSONObject, JSONValue } from "../meta/json.js";
 import { type FieldSet, leaf, type MutableFieldSet, union } from "./field-set.js";
 import { everyField } from "./owned-fields.js";
@@ -63,8 +65,11 @@ function compareAs(shape: Exclude<Shape, { kind: "free" }>, old: JSONValue, next
     const after = asMap(next);
     if (!isEmptyMap(before) || !isEmptyMap(after)) return compareMaps(shape, before ?? {}, after ?? {});
   }
-  return equalJSON(old, next) ? undefined : modifiedNode;
+  return isSameValue(old, next) ? undefined : modifiedNode;
 }
+
+/** Upstream compares what has one owner as Go values, in which an empty list or map differs from the absent one that was stored. */
+const isSameValue = (old: JSONValue, next: JSONValue): boolean => equalJSON(old, next) && !hasGivenEmpty(next);
 
 function compareMaps(shape: MapShape, old: JSONObject, next: JSONObject): Difference | undefined {
   const found = new Collector();
@@ -83,7 +88,7 @@ function compareMaps(shape: MapShape, old: JSONObject, next: JSONObject): Differ
 }
 
 function compareLists(shape: ListShape, old: readonly JSONValue[], next: readonly JSONValue[]): Difference | undefined {
-  if (old.length === next.length && old.every((item, i) => equalJSON(item, next[i]))) return undefined;
+  if (isSameValue(old as JSONValue[], next as JSONValue[])) return undefined;
   const before = groupBy(old, (item) => elementOf(shape, item));
   const after = groupBy(next, (item) => elementOf(shape, item));
   const found = new Collector();
@@ -101,7 +106,7 @@ function compareElement(
 ): void {
   const [before, after] = [old[0], next[0]];
   if (old.length > 1 && next.length > 1) {
-    if (!equalJSON(old as JSONValue[], next as JSONValue[])) found.changed(element, modifiedNode);
+    if (!isSameValue(old as JSONValue[], next as JSONValue[])) found.changed(element, modifiedNode);
   } else if (old.length > 1) {
     if (after !== undefined) found.added(element, everyField(items, after));
     found.removed(element, leaf);

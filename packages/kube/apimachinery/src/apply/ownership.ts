@@ -88,14 +88,15 @@ export function apply(
   if (conflicts.length > 0 && !force) throw new ApplyConflicts(conflicts);
   const isUnchanged = equalJSON(live.value, object.value);
   const own = rest.get(identity);
-  if (own !== undefined) rest.set(identity, claimant(own, last, isUnchanged ? own.time : now()));
+  if (own !== undefined) rest.set(identity, claimant(own, last, isUnchanged ? () => own.time : now));
   dropEmpty(rest);
   return { object: isUnchanged ? live : object, owners: rest };
 }
 
 /** Who applies the same fields again keeps the set that is stored. */
-function claimant(own: Owner, last: Owner | undefined, time: string | undefined): Owner {
+function claimant(own: Owner, last: Owner | undefined, timeOf: () => string | undefined): Owner {
   const fields = difference(own.fields, nobodysFields);
+  const time = isEmptySet(fields) ? undefined : timeOf();
   return last !== undefined && isSameSet(fields, last.fields) ? { ...last, apiVersion: own.apiVersion, time } : { ...own, time, fields };
 }
 

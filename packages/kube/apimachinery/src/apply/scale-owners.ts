@@ -9,6 +9,8 @@ export interface ReplicasPaths {
   readonly apiVersion: string;
   /** Undefined for a version without a scale subresource. */
   of(apiVersion: string): readonly string[] | undefined;
+  /** False for a version that the resource no longer has. A write to the Scale drops its owners. */
+  has(apiVersion: string): boolean;
 }
 
 const replicasOfScale = setOfFields([["spec", "replicas"]]);
@@ -30,6 +32,7 @@ export function ownersOfParent(
   const claimants = storedOwners(scale);
   const owners = new Map<string, Owner>();
   for (const [identity, owner] of before) {
+    if (!paths.has(owner.apiVersion)) continue;
     const replicas = replicasIn(paths, owner.apiVersion);
     const fields = !owns(owner, replicas) || claimants.delete(identity) ? owner.fields : difference(owner.fields, replicas);
     if (!isEmptySet(fields)) owners.set(identity, { ...owner, fields });

@@ -1,5 +1,6 @@
 // The door to schemas and codecs: `@lenj/apimachinery/schema`. Apart from the package's main door because only processes that serve
 // or encode API objects pay for it.
+
 export { decodeProtobuf, encodeProtobuf, envelopeAround, fieldHead, readEnvelope } from "../codec/envelope.js";
 export { isEnvelope } from "../codec/envelope-magic.js";
 export { encodeMessage } from "../codec/protobuf-encode.js";
@@ -27,6 +28,7 @@ export { findDuplicateKeys } from "./json-text.js";
 export { patchSchemaOf } from "./lookup.js";
 export { decode } from "./normal-form.js";
 export { createSchemaRegistry } from "./registry.js";
+export { parseTime } from "./scalar-text.js";
 export { settle } from "./settle.js";
 // For packages that build schemas or normal forms of their own.
 export type { DescriptionTable, SchemaTable } from "./table.js";

@@ -24,14 +24,7 @@ const explanations: readonly Explanation[] = [
     reason: "Both refuse the request: upstream as an internal error, Lenj with the reason",
     cases: [[/./, /^verdict: upstream 500 , Lenj 4\d\d /]],
   },
-  {
-    reason: "In managedFields, upstream tells an empty list or map inside an atomic value from an absent one",
-    cases: [[/ \S+( =(\[\]|\{\}|"")|\.sample omit)$/, /^object: metadata\.managedFields/]],
-  },
-  {
-    reason: "Both refuse the request. Lenj checks the right to admin access in admission, so only once the claim is valid",
-    cases: [[/^ResourceClaim\S+ .*adminAccess add$/, /^cause only upstream: .*adminAccess FieldValueForbidden/]],
-  },
+
   {
     reason: "Both refuse to change an immutable spec. Lenj compiles device selectors in admission, so it does not also report their syntax",
     cases: [
