@@ -1,5 +1,5 @@
 // Where a pod's kubelet is and what to ask it. Source: pkg/registry/core/pod/strategy.go (LogLocation, streamLocation), pkg/kubelet/client.
-import { newBadRequest, newPlainError, newServiceUnavailable, queryBoolean } from "@lenj/apimachinery";
+import { newBadRequest, newPlainError, queryBoolean } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 
 export interface KubeletLocation {
@@ -17,7 +17,7 @@ export function kubeletOf(node: corev1.Node, preferredTypes: readonly string[]):
     if (address !== undefined && address !== "")
       return { host: address, port: node.status?.daemonEndpoints?.kubeletEndpoint?.Port || kubeletPort };
   }
-  throw newServiceUnavailable(
+  throw newPlainError(
     `no preferred addresses found; known addresses: [${addresses.map(({ type, address }) => `{${type} ${address}}`).join(" ")}]`,
   );
 }
@@ -54,7 +54,7 @@ export function execPath(pod: corev1.Pod, which: "exec" | "attach", query: URLSe
   if (isOn("stdout")) asked.append("output", "1");
   if (isOn("stderr") && !tty) asked.append("error", "1");
   if (tty) asked.append("tty", "1");
-  if ([...asked.keys()].every((key) => key === "tty")) throw newBadRequest("you must specify at least 1 of stdin, stdout, stderr");
+
   for (const part of query.getAll("command")) asked.append("command", part);
   return `/${which}/${segments(pod)}/${encodeURIComponent(container)}?${asked.toString()}`;
 }

@@ -1,4 +1,6 @@
-import { type FieldError, field, newInvalid } from "@lenj/apimachinery";
+import { type FieldError, field, newBadRequest, newInvalid } from "@lenj/apimachinery";
+import { parseTime } from "@lenj/apimachinery/schema";
+import { messageOf } from "@lenj/base";
 import { parseInteger } from "../core/list-options.js";
 
 /** The options of the gRPC method Logs, which can select a stream. REST cannot, because the gate PodLogsQuerySplitStreams is off. */
@@ -6,6 +8,12 @@ export class RPCLogQuery extends URLSearchParams {}
 
 /** Throws StatusError Invalid naming every wrong option of a log request. Source: pkg/apis/core/validation ValidatePodLogOptions. */
 export function validateLogOptions(query: URLSearchParams, podName: string): void {
+  const since = query.get("sinceTime");
+  try {
+    if (since) parseTime(since);
+  } catch (error) {
+    throw newBadRequest(messageOf(error));
+  }
   const errors: FieldError[] = [];
   const positive = (name: string, minimum: number, text: string): void => {
     const value = parseInteger(query.get(name));

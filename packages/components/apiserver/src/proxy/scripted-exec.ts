@@ -1,5 +1,5 @@
 // pods/exec in a cluster whose nodes run no processes: a function gives the result of each command.
-import { queryBoolean } from "@lenj/apimachinery";
+import { newBadRequest, queryBoolean } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { acceptCommand, exitStatus } from "@lenj/streaming";
 import type { UpgradeRequest } from "../rest/exchange.js";
@@ -16,9 +16,10 @@ export async function serveScriptedExec(
   query: URLSearchParams,
   upgrade: UpgradeRequest,
 ): Promise<void> {
+  const has = (stream: string): boolean => queryBoolean(query, stream) === true;
+  if (!["stdin", "stdout", "stderr"].some(has)) throw newBadRequest("you must specify at least 1 of stdin, stdout, stderr");
   const container = query.get("container") || (pod.spec?.containers?.[0]?.name ?? "");
   const { stdout, stderr, exitCode = 0 } = script(pod, query.getAll("command"), container);
-  const has = (stream: string): boolean => queryBoolean(query, stream) === true;
   upgrade.announce(101);
   const streams = await acceptCommand(upgrade, { stdin: has("stdin"), stdout: has("stdout"), stderr: has("stderr"), tty: has("tty") });
   streams?.stdin?.resume();

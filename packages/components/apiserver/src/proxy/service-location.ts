@@ -3,56 +3,64 @@
 // L1. Clients are led to pods of the service's namespace alone: whoever may write endpoints must not reach other hosts through this server.
 // Source: pkg/registry/core/service/storage ResourceLocation; for extension servers and webhooks pkg/util/proxy.
 import { newNotFound, newServiceUnavailable } from "@lenj/apimachinery";
+import type { Random } from "@lenj/base";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
 import type { ObjectReader } from "../auth/ports.js";
 
-/** `port` is a name or number of the service; "" for its only port, or the one without a name. Throws StatusError. */
-export function endpointOfService(reader: ObjectReader, namespace: string, name: string, port: string): { host: string; port: number } {
-  const service = reader.get<corev1.Service>({ group: "", resource: "services" }, namespace, name);
+interface Address {
+  readonly host: string;
+  readonly port: number;
+}
+
+const services = { group: "", resource: "services" } as const;
+
+/** For extension servers and webhooks. `port` is a port number of the service. Throws StatusError. */
+export function endpointOfService(reader: ObjectReader, namespace: string, name: string, port: string): Address {
+  const service = reader.get<corev1.Service>(services, namespace, name);
   if (service === undefined) throw newNotFound({ group: "", resource: "service" }, name);
   const { type, externalName } = service.spec ?? {};
-  if (type === "ExternalName" && externalName) return { host: externalName, port: Number(port || 443) };
-  return readyEndpoint(reader, service, port, () => true);
-}
-
-/** The same for clients that are led there. L1. */
-export function podOfService(reader: ObjectReader, namespace: string, name: string, port: string): { host: string; port: number } {
-  const service = reader.get<corev1.Service>({ group: "", resource: "services" }, namespace, name);
-  if (service === undefined) throw newNotFound({ group: "", resource: "services" }, name);
-  return readyEndpoint(reader, service, port, ({ targetRef }, address) => {
-    if (targetRef?.kind !== "Pod" || targetRef.namespace !== namespace) return false;
-    const { podIP, podIPs = [] } = reader.get<corev1.Pod>({ group: "", resource: "pods" }, namespace, targetRef.name ?? "")?.status ?? {};
-    return podIP === address || podIPs.some(({ ip }) => ip === address);
-  });
-}
-
-function readyEndpoint(
-  reader: ObjectReader,
-  service: corev1.Service,
-  port: string,
-  isWanted: (endpoint: discoveryv1.Endpoint, address: string) => boolean,
-): { host: string; port: number } {
-  const { name = "", namespace } = service.metadata ?? {};
-  const ports = service.spec?.ports ?? [];
-  const wanted =
-    port === ""
-      ? ports.length === 1
-        ? ports[0]
-        : ports.find((candidate) => !candidate.name)
-      : ports.find((candidate) => candidate.name === port || String(candidate.port) === port);
-  if (wanted === undefined)
-    throw newServiceUnavailable(
-      `no service port ${/^\d+$/.test(port) ? port : JSON.stringify(port)} found for service ${JSON.stringify(name)}`,
-    );
-  const slices = reader
-    .list<discoveryv1.EndpointSlice>({ group: "discovery.k8s.io", resource: "endpointslices" }, namespace)
-    .filter(({ metadata }) => metadata?.labels?.["kubernetes.io/service-name"] === name);
-  for (const slice of slices) {
-    const number = slice.ports?.find((candidate) => (candidate.name ?? "") === (wanted.name ?? ""))?.port;
-    const host = slice.endpoints
-      ?.filter(({ conditions }) => conditions?.ready !== false)
-      .flatMap((endpoint) => (endpoint.addresses ?? []).filter((address) => isWanted(endpoint, address)))[0];
+  if (type === "ExternalName" && externalName) return { host: externalName, port: Number(port) };
+  const portName = nameOfPort(service, port);
+  for (const slice of reader.list<discoveryv1.EndpointSlice>({ group: "discovery.k8s.io", resource: "endpointslices" }, namespace)) {
+    if (slice.metadata?.labels?.["kubernetes.io/service-name"] !== name) continue;
+    const number = slice.ports?.find((candidate) => (candidate.name ?? "") === portName)?.port;
+    const host = slice.endpoints?.find(({ conditions }) => conditions?.ready !== false)?.addresses?.[0];
     if (number !== undefined && host !== undefined) return { host, port: number };
   }
-  throw newServiceUnavailable(`no endpoints available for service ${JSON.stringify(name)}`);
+  throw noEndpoints(name);
 }
+
+/** For the proxy. `port` is a number, a name, or "" for the port without a name; `id` is the name in the URL. L1. Throws StatusError. */
+export function podOfService(
+  reader: ObjectReader,
+  { namespace, name, port, id }: Readonly<Record<"namespace" | "name" | "port" | "id", string>>,
+  random: Pick<Random, "below">,
+): Address {
+  const read = <T extends corev1.Service | corev1.Endpoints>(resource: string): T => {
+    const found = reader.get<T>({ group: "", resource }, namespace, name);
+    if (found === undefined) throw newNotFound(services, name);
+    return found;
+  };
+  const portName = /^\d+$/.test(port) ? nameOfPort(read<corev1.Service>("services"), port) : port;
+  const { subsets = [] } = read<corev1.Endpoints>("endpoints");
+  const isOfPod = ({ ip, targetRef }: corev1.EndpointAddress): boolean => {
+    if (targetRef?.namespace !== namespace) return false;
+    const pod = reader.get<corev1.Pod>({ group: "", resource: "pods" }, namespace, targetRef.name ?? "");
+    return pod?.status?.podIPs?.some((podIP) => podIP.ip === ip) === true;
+  };
+  const found = subsets.flatMap(({ addresses = [], ports = [] }) =>
+    ports
+      .filter((candidate) => (candidate.name ?? "") === portName)
+      .flatMap(({ port: number }) => addresses.filter(isOfPod).map(({ ip }) => ({ host: ip, port: number }))),
+  );
+  if (found.length === 0) throw noEndpoints(subsets.length === 0 ? name : id);
+  return found[random.below(found.length)] as Address;
+}
+
+function nameOfPort({ metadata, spec }: corev1.Service, port: string): string {
+  const found = spec?.ports?.find((candidate) => candidate.port === Number(port));
+  if (found === undefined) throw newServiceUnavailable(`no service port ${port} found for service ${JSON.stringify(metadata?.name)}`);
+  return found.name ?? "";
+}
+
+const noEndpoints = (name: string): Error => newServiceUnavailable(`no endpoints available for service ${JSON.stringify(name)}`);

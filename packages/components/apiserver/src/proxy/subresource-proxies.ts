@@ -1,6 +1,14 @@
 // Subresources that other servers answer: logs, exec, attach and port-forward by kubelets; proxy by pods, services and nodes.
 // Source: pkg/registry/core/{pod,node,service}/rest.
-import { newBadRequest, newGenericServerResponse, newNotFound, newPlainError, queryBoolean } from "@lenj/apimachinery";
+import {
+  newBadRequest,
+  newGenericServerResponse,
+  newInternalError,
+  newNotFound,
+  newPlainError,
+  newServiceUnavailable,
+  queryBoolean,
+} from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { serveScriptedExec } from "#network";
 import type { ObjectReader } from "../auth/ports.js";
@@ -44,6 +52,9 @@ export function createProxies(reader: ObjectReader, kubelets: KubeletAccess, rel
     (makePath: (pod: corev1.Pod, query: URLSearchParams) => string, script?: ExecScript): ProxyHandler =>
     async (resource) => {
       await admitConnection(resource);
+      // A WebSocket opens with GET, but what runs over it is as powerful as POST.
+      if (resource.call.verb !== "create" && resource.context.isGateOn("AuthorizePodWebsocketUpgradeCreatePermission"))
+        await resource.call.authorize?.("create");
       const pod = await readPod(resource);
       const path = makePath(pod, resource.exchange.query);
       const node = hostOf(pod);
@@ -64,19 +75,21 @@ export function createProxies(reader: ObjectReader, kubelets: KubeletAccess, rel
         const pod = await readPod(resource);
         const path = logPath(pod, exchange.query);
         // A pod that has not been placed has said nothing yet.
-        if (!pod.spec?.nodeName) return exchange.send(200, { "content-type": "text/plain" }, "");
+        if (!pod.spec?.nodeName) return exchange.send(204, {}, "");
         const refusal = (code: number, body: string): Error =>
           code === 400
             ? newBadRequest(body)
-            : newGenericServerResponse({
-                code,
-                verb: "GET",
-                resource: { group: "", resource: "pods/log" },
-                name: call.name,
-                serverMessage: body.trim(),
-                retryAfterSeconds: 0,
-                unexpected: true,
-              });
+            : code === 500
+              ? newInternalError(new Error(body))
+              : newGenericServerResponse({
+                  code,
+                  verb: "",
+                  resource: { group: "", resource: "pods/log" },
+                  name: call.name,
+                  serverMessage: body,
+                  retryAfterSeconds: 0,
+                  unexpected: false,
+                });
         const target = kubeletTarget(pod.spec.nodeName, path);
         const isVerified = target.tls?.isVerified === true && !queryBoolean(exchange.query, "insecureSkipTLSVerifyBackend");
         const unreachable = ({ host, port }: RelayTarget, why: string): Error =>
@@ -88,23 +101,28 @@ export function createProxies(reader: ObjectReader, kubelets: KubeletAccess, rel
       "/nodes/proxy",
       async (resource) => {
         await admitConnection(resource);
-        const { scheme, name, port } = splitName(resource.call.name, "https");
-        if (await redirected(resource)) return;
+        const { scheme, name, port } = splitName(resource.call.name, "node");
         const target = kubeletTarget(name, restOf(resource), "nodes");
         const addresses = await relay.resolveHost(target.host);
         if (!addresses.every(isGlobalUnicast)) throw newBadRequest("address not allowed");
-        await connect(relay, resource, { ...target, scheme, port: port === "" ? target.port : Number(port) });
+        // Only the kubelet is shown this server's client certificate.
+        const isKubelet = port === "" || port === String(target.port);
+        await connect(
+          relay,
+          resource,
+          isKubelet ? target : { ...target, scheme, port: portNumber(target.host, port), tls: { isVerified: false } },
+        );
       },
     ],
     [
       "/pods/proxy",
       async (resource) => {
         await admitConnection(resource);
-        const { scheme, name, port } = splitName(resource.call.name);
-        if (await redirected(resource)) return;
+        const { scheme, name, port } = splitName(resource.call.name, "pod");
         const pod = await readPod({ ...resource, call: { ...resource.call, name } });
         const host = pod.status?.podIP ?? "";
-        const number = port === "" ? (pod.spec?.containers?.[0]?.ports?.[0]?.containerPort ?? 80) : portOfPod(pod, port);
+        const [first] = (pod.spec?.containers ?? []).flatMap(({ ports }) => ports ?? []);
+        const number = port === "" ? (first?.containerPort ?? (scheme === "https" ? 443 : 80)) : portNumber(host, port);
         await connect(relay, resource, directTarget({ scheme, host, port: number }, resource, kubelets));
       },
     ],
@@ -112,10 +130,10 @@ export function createProxies(reader: ObjectReader, kubelets: KubeletAccess, rel
       "/services/proxy",
       async (resource) => {
         await admitConnection(resource);
-        const { scheme, name, port } = splitName(resource.call.name);
-        if (await redirected(resource)) return;
-        const { host, port: number } = podOfService(reader, resource.call.namespace, name, port);
-        await connect(relay, resource, directTarget({ scheme, host, port: number }, resource, kubelets));
+        const { scheme, name, port } = splitName(resource.call.name, "service");
+        const { namespace, name: id } = resource.call;
+        const address = podOfService(reader, { namespace, name, port, id }, resource.context.random);
+        await connect(relay, resource, directTarget({ scheme, ...address }, resource, kubelets));
       },
     ],
   ]);
@@ -130,6 +148,7 @@ async function readPod({ context, call }: ResourceRequest): Promise<corev1.Pod> 
 async function admitConnection(resource: ResourceRequest): Promise<void> {
   const { context, call, exchange } = resource;
   const { subresource, declaration } = call.endpoint;
+  if (exchange.query.has("dryRun")) throw newBadRequest("dryRun is not supported");
   const proxied = subresource?.name === "proxy" ? pathOf(resource) : undefined;
   const asked = new URLSearchParams(exchange.query);
   if (proxied !== undefined) asked.set("path", proxied.rest);
@@ -141,6 +160,9 @@ async function admitConnection(resource: ResourceRequest): Promise<void> {
 async function connect(relay: Relay, resource: ResourceRequest, target: RelayTarget): Promise<void> {
   const { call, exchange } = resource;
   const proxied = call.endpoint.subresource?.name === "proxy" ? pathOf(resource) : undefined;
+  // Relative links of the page behind the proxy need the slash.
+  if (exchange.upgrade === undefined && proxied?.rest === "" && (exchange.method === "GET" || exchange.method === "HEAD"))
+    return exchange.send(301, { location: `${exchange.path}/${exchange.rawQuery}` }, "");
   if (exchange.upgrade === undefined)
     return relay.request(exchange, target, { signal: call.signal, ...(proxied !== undefined && { pagePrefix: proxied.prefix }) });
   const headers = forwardedHeaders(exchange.headers(), exchange.remoteAddress);
@@ -156,14 +178,10 @@ async function connect(relay: Relay, resource: ResourceRequest, target: RelayTar
 }
 
 /** `[scheme:]name[:port]`. */
-function splitName(text: string, byDefault: "http" | "https" = "http"): { scheme: "http" | "https"; name: string; port: string } {
-  const parts = text.split(":");
-  if (parts.length === 1) return { scheme: byDefault, name: text, port: "" };
-  if (parts.length === 2) return { scheme: byDefault, name: parts[0] as string, port: parts[1] as string };
-  const [scheme, name, port] = parts as [string, string, string];
-  if (parts.length !== 3 || (scheme !== "http" && scheme !== "https" && scheme !== ""))
-    throw newBadRequest(`invalid request ${JSON.stringify(text)}`);
-  return { scheme: scheme === "" ? byDefault : scheme, name, port };
+function splitName(text: string, kind: string): { scheme: "http" | "https"; name: string; port: string } {
+  const [, scheme, name, port = ""] = /^(?:(https?|):(?=.*:))?([^:]+)(?::([^:]*))?$/.exec(text) ?? [];
+  if (name === undefined) throw newBadRequest(`invalid ${kind} request ${JSON.stringify(text)}`);
+  return { scheme: scheme === "https" ? scheme : "http", name, port };
 }
 
 function pathOf({ exchange, call }: ResourceRequest): ProxiedPath {
@@ -173,14 +191,6 @@ function pathOf({ exchange, call }: ResourceRequest): ProxiedPath {
 /** What the server behind is asked for, with the query. */
 function restOf(resource: ResourceRequest): string {
   return `${pathOf(resource).rest || "/"}${resource.exchange.rawQuery}`;
-}
-
-/** Relative links of the page behind the proxy need the slash. */
-async function redirected(resource: ResourceRequest): Promise<boolean> {
-  const { exchange } = resource;
-  if (pathOf(resource).rest !== "" || (exchange.method !== "GET" && exchange.method !== "HEAD")) return false;
-  await exchange.send(301, { location: `${exchange.path}/${exchange.rawQuery}` }, "");
-  return true;
 }
 
 function directTarget(
@@ -193,9 +203,8 @@ function directTarget(
   return { ...address, path: restOf(resource), tls: { isVerified: false }, connectTimeoutMs: kubelets.connectTimeoutMs };
 }
 
-function portOfPod(pod: corev1.Pod, port: string): number {
+/** The name of a container's port is not looked up: upstream takes it for a part of the host name. */
+function portNumber(host: string, port: string): number {
   if (/^\d+$/.test(port)) return Number(port);
-  const named = (pod.spec?.containers ?? []).flatMap((container) => container.ports ?? []).find(({ name }) => name === port);
-  if (named?.containerPort === undefined) throw newBadRequest(`invalid port ${JSON.stringify(port)}`);
-  return named.containerPort;
+  throw newServiceUnavailable(`error trying to reach service: dial tcp: lookup ${host}:${port}: no such host`);
 }

@@ -45,7 +45,9 @@ export interface Service {
 
 export const anonymousUser: UserInfo = { username: "system:anonymous", groups: ["system:unauthenticated"] };
 
-const interactiveSubresources = new Set(["attach", "exec", "portforward"]);
+/** Source: k8s.io/apiserver pkg/endpoints/handlers/rest.go requestTimeoutUpperBound. */
+const writeTimeoutMaxMs = 34_000;
+const singleWrites: ReadonlySet<string> = new Set(["create", "update", "patch", "delete"]);
 
 export class Pipeline {
   #inFlight = 0;
@@ -122,7 +124,8 @@ export class Pipeline {
   #startDeadline(arrival: Arrival): ReturnType<typeof startDeadline> {
     const { clock, requestTimeoutMs } = this.options;
     const { signal, expire } = arrival;
-    const timeoutMs = this.#timeoutOf(arrival, requestTimeoutMs);
+    const isWrite = arrival.info.isResourceRequest && singleWrites.has(arrival.info.verb);
+    const timeoutMs = this.#timeoutOf(arrival, isWrite ? Math.min(requestTimeoutMs, writeTimeoutMaxMs) : requestTimeoutMs);
     const timer = expire && clock.after(timeoutMs, () => expire(timeoutReason()));
     const deadline = timer === undefined ? startDeadline(clock, timeoutMs, signal) : { signal, cancel: () => timer.cancel() };
     setDeadline(deadline.signal, clock.monotonicMs() + timeoutMs);
@@ -157,13 +160,9 @@ export class Pipeline {
 
   /** Throws StatusError Forbidden in upstream's words. */
   async #authorize(record: RequestRecord, signal: AbortSignal): Promise<void> {
-    const { info } = record.arrival;
     const attributes = record.attributesFor(record.actor);
     record.authorize = (verb) => this.#decide(record, { ...attributes, verb }, signal);
     await this.#decide(record, attributes, signal);
-    // A WebSocket opens with GET, but what runs over it is as powerful as POST. Source: AuthorizePodWebsocketUpgradeCreatePermission.
-    if (info.verb === "get" && info.apiGroup === "" && info.resource === "pods" && interactiveSubresources.has(info.subresource))
-      await this.#decide(record, { ...attributes, verb: "create" }, signal);
   }
 
   async #decide(record: RequestRecord, attributes: AuthorizerAttributes, signal: AbortSignal): Promise<void> {

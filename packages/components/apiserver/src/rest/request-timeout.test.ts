@@ -15,6 +15,17 @@ it("ends a request at its deadline with a body that client-go does not take for 
   expect(document).not.toHaveProperty("kind");
 });
 
+it("gives a write 34 seconds at most", async () => {
+  await using test = await startTestAssembly();
+  const front = new TestFront(test, {
+    authorize: (_, signal) => new Promise((_resolve, reject) => signal.addEventListener("abort", () => reject(signal.reason))),
+  });
+  const waiting = front.request("DELETE", "/api/v1/namespaces/default/configmaps/a");
+  await new Promise(setImmediate);
+  await test.clock.advance(34_000);
+  expect((await waiting).code).toBe(504);
+});
+
 it("says why it cannot read a timeout", async () => {
   await using test = await startTestAssembly();
   const { document } = await new TestFront(test).request("GET", "/api/v1/configmaps?timeout=x");
