@@ -29,6 +29,29 @@ it("responds with an empty object to the dry run of a deletion that drops the la
   expect((await send("DELETE", `${apps}/deployments/a`, options)).code).toBe(409);
 });
 
+it("gives an atomic value to the writer who adds an empty list to it", async () => {
+  await send("POST", `${apps}/deployments`, workload);
+  const { document } = await send("merge", `${apps}/deployments/a?fieldManager=two`, { spec: { selector: { matchExpressions: [] } } });
+  expect(document["metadata"]["managedFields"]).toContainEqual(
+    expect.objectContaining({ manager: "two", fieldsV1: { "f:spec": { "f:selector": {} } } }),
+  );
+});
+
+it("allocates from a ServiceCIDR that has no condition yet", async () => {
+  await send("POST", "/apis/networking.k8s.io/v1/servicecidrs", { metadata, spec: { cidrs: ["192.0.2.0/24"] } });
+  expect((await send("POST", `${core}/services`, { metadata, spec: { clusterIP: "192.0.2.9", ports: [{ port: 80 }] } })).code).toBe(201);
+});
+
+it("gives the dry run of a Service the network's address, or one that is taken", async () => {
+  const addressOf = async (query: string, name: string, clusterIP?: string): Promise<string> =>
+    (await send("POST", `${core}/services${query}`, { metadata: { name }, spec: { clusterIP, ports: [{ port: 80 }] } })).document["spec"][
+      "clusterIP"
+    ];
+  const taken = await addressOf("", "a");
+  expect(await addressOf("?dryRun=All", "b", taken)).toBe(taken);
+  expect(await addressOf("?dryRun=All", "b")).toMatch(/\.0\.0$/);
+});
+
 it("looks for the object before it parses a patch", async () => {
   expect((await send("merge", `${core}/configmaps/a`, "{")).code).toBe(404);
   await send("POST", `${core}/configmaps`, { metadata });

@@ -49,7 +49,7 @@ export class AddressAllocator {
     },
   ) {}
 
-  /** Takes a given address. Throws AllocationError TAKEN, OUT_OF_RANGE. */
+  /** Takes a given address. Throws AllocationError TAKEN, OUT_OF_RANGE. As upstream, a dry run may have one that is taken. */
   async take(address: string, owner: AddressOwner, dryRun: boolean): Promise<void> {
     const parsed = parseIP(address);
     const ranges = this.tools.ranges.of(this.family);
@@ -57,32 +57,34 @@ export class AddressAllocator {
       const outside = `the provided IP (${address}) is not in the valid range. The range of valid IPs is ${ranges[0]?.text}`;
       throw new AllocationError("OUT_OF_RANGE", dryRun ? outside : "the provided network does not match the current range");
     }
+    if (dryRun) return;
     const name = formatIP(parsed.value, parsed.family);
-    if (this.tools.reader.get(ipAddresses, undefined, name) !== undefined || (!dryRun && !(await this.#create(name, owner)))) {
+    if (this.tools.reader.get(ipAddresses, undefined, name) !== undefined || !(await this.#create(name, owner))) {
       throw new AllocationError("TAKEN", "provided IP is already allocated");
     }
   }
 
-  /** Takes some free address. Throws AllocationError FULL. */
+  /** Takes some free address. Throws AllocationError FULL. As upstream, a dry run gets the address of the network. */
   async takeAny(owner: AddressOwner, dryRun: boolean): Promise<string> {
     for (const range of this.tools.ranges.of(this.family)) {
-      const found = await this.#takeFrom(range, { owner, dryRun });
+      if (dryRun) return formatIP(range.first, range.family);
+      const found = await this.#takeFrom(range, owner);
       if (found !== undefined) return found;
     }
     throw new AllocationError("FULL", "range is full");
   }
 
-  async #takeFrom(range: IPRange, about: { owner: AddressOwner; dryRun: boolean }): Promise<string | undefined> {
+  async #takeFrom(range: IPRange, owner: AddressOwner): Promise<string | undefined> {
     const { first, count } = usableAddresses(range);
     const band = staticBand(count);
-    return (await this.#search(first + band, count - band, about)) ?? (await this.#search(first, band, about));
+    return (await this.#search(first + band, count - band, owner)) ?? (await this.#search(first, band, owner));
   }
 
   async release(address: string): Promise<void> {
     await this.tools.writer.delete(ipAddresses, undefined, address).catch(ignoring(hasReason("NotFound")));
   }
 
-  async #search(low: bigint, length: bigint, about: { owner: AddressOwner; dryRun: boolean }): Promise<string | undefined> {
+  async #search(low: bigint, length: bigint, owner: AddressOwner): Promise<string | undefined> {
     const limit = Number(length > 0x7fff_ffffn ? 0x7fff_ffffn : length);
     if (limit <= 0) return undefined;
     let start = this.tools.random.below(limit);
@@ -92,7 +94,7 @@ export class AddressAllocator {
       if (step > 0 && step % probesPerStart === 0 && limit > walk) start = this.tools.random.below(limit);
       const name = formatIP(low + BigInt((start + step) % limit), this.family);
       if (this.tools.reader.get(ipAddresses, undefined, name) !== undefined) continue;
-      if (about.dryRun || (await this.#create(name, about.owner))) return name;
+      if (await this.#create(name, owner)) return name;
     }
     return undefined;
   }

@@ -16,6 +16,11 @@ export function chooseFamilies(
   validate: () => FieldError[],
 ): FieldError[] {
   if (spec.clusterIP && (spec.clusterIPs ?? []).length === 0) spec.clusterIPs = [spec.clusterIP];
+  // An update that leaves them alone adds no family that the cluster has gained since.
+  const isKept = (["type", "ipFamilyPolicy", "clusterIPs", "ipFamilies"] as const).every((name) =>
+    semanticEqual(spec[name], before?.[name]),
+  );
+  if (isKept && spec.ipFamilyPolicy === "PreferDualStack") return [];
   // Such a Service has only the endpoints that somebody gives it, of any family.
   const isManual = spec.clusterIP === "None" && Object.keys(spec.selector ?? {}).length === 0;
   spec.ipFamilyPolicy ??= isManual ? "RequireDualStack" : "SingleStack";

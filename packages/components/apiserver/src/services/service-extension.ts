@@ -169,7 +169,7 @@ class Allocation {
     // Validation refuses to replace the port: nothing is taken for that.
     if (!needsHealthCheck(spec) || needsHealthCheck(this.before)) return;
     const wanted = spec.healthCheckNodePort;
-    if (!wanted) spec.healthCheckNodePort = await this.#takeAnyPort();
+    if (!wanted) spec.healthCheckNodePort = await this.#takeAnyPort("HealthCheck NodePort 0");
     else
       await this.#takePort(wanted, (why) =>
         newInternalError(new Error(`failed to allocate requested HealthCheck NodePort ${wanted}: ${why}`)),
@@ -185,7 +185,7 @@ class Allocation {
     }
   }
 
-  async #takeAnyPort(): Promise<number> {
+  async #takeAnyPort(what = "nodePort"): Promise<number> {
     const { ports } = this.#taken;
     try {
       // As upstream, a dry run counts on from its highest port, or from just beyond the default range.
@@ -194,7 +194,7 @@ class Allocation {
       return port;
     } catch (error) {
       if (!(error instanceof AllocationError)) throw error;
-      throw newInternalError(new Error(`failed to allocate a nodePort: ${error.message}`));
+      throw newInternalError(new Error(`failed to allocate a ${what}: ${error.message}`));
     }
   }
 

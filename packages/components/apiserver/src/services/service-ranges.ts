@@ -21,12 +21,12 @@ export class ServiceRanges {
     readonly reader: ObjectReader,
   ) {}
 
-  /** SR1. Those that the server was started with come first. */
+  /** SR1. Those that the server was started with come first. One without a condition counts as ready. */
   of(family: IPFamily): readonly IPRange[] {
     const known = this.reader.list<networkingv1.ServiceCIDR>(serviceCIDRs);
     const isDefault = ({ metadata }: networkingv1.ServiceCIDR): boolean => metadata?.name === defaultName;
     const ready = known
-      .filter((one) => one.metadata?.deletionTimestamp === undefined && (readinessOf(one) ?? (isDefault(one) ? "True" : "")) === "True")
+      .filter((one) => one.metadata?.deletionTimestamp === undefined && (readinessOf(one) ?? "True") === "True")
       .flatMap(({ spec }) => (spec?.cidrs ?? []).map(parseIPRange));
     // Nobody has written it yet.
     const all = known.some(isDefault) ? ready : [...this.configured, ...ready];
@@ -76,7 +76,7 @@ export class DefaultServiceCIDR {
       await writer.update(serviceCIDRs, undefined, { ...object, spec: { cidrs } }, signal);
       return;
     }
-    if (readinessOf(object) !== undefined || own.join() !== cidrs.join()) return;
+    if ((readinessOf(object) ?? "Unknown") !== "Unknown" || own.join() !== cidrs.join()) return;
     const lastTransitionTime = formatTime(clock.wallMs());
     const message = "Kubernetes default Service CIDR is ready";
     const ready = { type: "Ready", status: "True", reason: "", message, lastTransitionTime };
