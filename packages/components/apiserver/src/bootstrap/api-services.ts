@@ -84,7 +84,7 @@ export function followDefinitions(tasks: TaskGroup, { live, reader, writer, cloc
   };
   tasks.run("api services of custom resources", async (signal) => {
     const changes = new Notifier();
-    const stop = live.observe(() => changes.notify());
+    const stops = [live.observe(() => changes.notify()), reader.observe(resource, () => changes.notify())];
     await Promise.race([warm, whenAborted(signal)]);
     while (!signal.aborted) {
       try {
@@ -96,7 +96,7 @@ export function followDefinitions(tasks: TaskGroup, { live, reader, writer, cloc
         await pause(clock, retryMs, signal);
       }
     }
-    stop();
+    for (const stop of stops) stop();
   });
 }
 

@@ -83,7 +83,7 @@ function aggregatedResource(declaration: ResourceDeclaration): object {
     responseKind: declaration.definition === undefined ? { group: "", version: "", kind: declaration.gvk.kind } : declaration.gvk,
     scope: declaration.scope,
     singularResource: declaration.singular,
-    verbs: sorted(declaration.verbs),
+    verbs: verbsOf(declaration),
     ...(declaration.shortNames.length > 0 && { shortNames: declaration.shortNames }),
     ...(declaration.categories.length > 0 && { categories: declaration.categories }),
     ...(declaration.subresources.length > 0 && {
@@ -132,7 +132,7 @@ function legacyResource(declaration: ResourceDeclaration): object {
     singularName: declaration.singular,
     namespaced: declaration.scope === "Namespaced",
     kind: declaration.gvk.kind,
-    verbs: sorted(declaration.verbs),
+    verbs: verbsOf(declaration),
     ...(declaration.shortNames.length > 0 && { shortNames: declaration.shortNames }),
     ...(declaration.categories.length > 0 && { categories: declaration.categories }),
     ...(declaration.storageVersionHash !== "" && { storageVersionHash: declaration.storageVersionHash }),
@@ -150,6 +150,9 @@ function legacySubresource(declaration: ResourceDeclaration, subresource: Subres
     verbs: sorted(subresource.verbs),
   };
 }
+
+const customVerbs: readonly Verb[] = ["delete", "deletecollection", "get", "list", "patch", "create", "update", "watch"];
+const verbsOf = ({ definition, verbs }: ResourceDeclaration): readonly Verb[] => (definition === undefined ? sorted(verbs) : customVerbs);
 
 function sorted(verbs: readonly Verb[]): Verb[] {
   return [...verbs].sort();

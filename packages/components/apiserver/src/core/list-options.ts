@@ -88,6 +88,8 @@ export function parseSelectors({ labelSelector, fieldSelector }: Pick<ListOption
   }
 }
 
+const matchWithContinue = "resourceVersionMatch is forbidden when continue is provided";
+
 function listErrors(options: ListOptions): FieldError[] {
   const { resourceVersionMatch: match } = options;
   const errors: FieldError[] = [];
@@ -96,8 +98,7 @@ function listErrors(options: ListOptions): FieldError[] {
   if (match === "") return initial;
   if (options.resourceVersion === "")
     errors.push(forbidden("resourceVersionMatch", "resourceVersionMatch is forbidden unless resourceVersion is provided"));
-  if (options.continue !== "")
-    errors.push(forbidden("resourceVersionMatch", "resourceVersionMatch is forbidden when continue is provided"));
+  if (options.continue !== "") errors.push(forbidden("resourceVersionMatch", matchWithContinue));
   if (match !== "Exact" && match !== "NotOlderThan")
     errors.push(notSupported("resourceVersionMatch", match, ["Exact", "NotOlderThan", ""]));
   if (match === "Exact" && options.resourceVersion === "0") {
@@ -114,10 +115,13 @@ function watchErrors(options: ListOptions, hasWatchList: boolean): FieldError[] 
     refuse("sendInitialEvents requires setting resourceVersionMatch to NotOlderThan");
   if (sendInitialEvents !== undefined && !hasWatchList)
     errors.push(forbidden("sendInitialEvents", "sendInitialEvents is forbidden for watch unless the WatchList feature gate is enabled"));
+  // A watch from the beginning has NotOlderThan by default.
+  const isDefaulted = hasWatchList && sendInitialEvents === undefined && /^0?$/.test(options.resourceVersion);
+  if (match === "" && isDefaulted && options.continue !== "") refuse(matchWithContinue);
   if (match === "") return errors;
   if (sendInitialEvents === undefined) refuse("resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided");
   if (match !== "NotOlderThan") errors.push(notSupported("resourceVersionMatch", match, ["NotOlderThan"]));
-  if (options.continue !== "") refuse("resourceVersionMatch is forbidden when continue is provided");
+  if (options.continue !== "") refuse(matchWithContinue);
   return errors;
 }
 

@@ -31,7 +31,7 @@ export interface Offer {
 
 export const jsonObject: Representation = { encoding: "json", transform: { as: "object" } };
 
-/** The ranges of an Accept header, best first; equal quality keeps the header's order. */
+/** The ranges of an Accept header, best first; of equal quality, wildcards come last. */
 export function parseAccept(header: string): MediaRange[] {
   const ranges: MediaRange[] = [];
   for (const clause of header.split(",")) {
@@ -60,10 +60,8 @@ export function parseAccept(header: string): MediaRange[] {
       quality: Number.isNaN(quality) ? 1 : quality,
     });
   }
-  return ranges
-    .map((range, position) => ({ range, position }))
-    .sort((a, b) => b.range.quality - a.range.quality || a.position - b.position)
-    .map(({ range }) => range);
+  const wildcards = ({ type, subtype }: MediaRange): number => Number(type === "*") + Number(subtype === "*");
+  return ranges.sort((a, b) => b.quality - a.quality || wildcards(a) - wildcards(b));
 }
 
 const metaVersions = new Set(["v1", "v1beta1"]);
@@ -77,6 +75,8 @@ export function negotiate(accept: string | undefined, offer: Offer): Representat
     // Metadata has a protobuf form, whatever it is of.
     const encoding = encodingOf(range, { ...offer, protobuf: offer.protobuf || transform?.as !== "object" });
     if (encoding === undefined || transform === undefined) continue;
+    const stream = range.parameters.get("stream");
+    if (stream && (stream !== "watch" || encoding === "yaml")) continue;
     if (encoding !== "protobuf" || transform.as !== "Table") return { encoding, transform };
   }
   return undefined;

@@ -1,7 +1,7 @@
 // What a request is about, read from its method, path and query alone.
 // Source: k8s.io/apiserver pkg/endpoints/request/requestinfo.go.
 
-import { queryBoolean } from "@lenj/apimachinery";
+import { nameIsPathSegment, parseFieldSelector, queryBoolean } from "@lenj/apimachinery";
 import { attempt, succeeds } from "@lenj/base";
 import { parseListOptions, parseSelectors } from "./list-options.js";
 
@@ -43,7 +43,10 @@ export function isSelecting({ verb, isVerbInPath = false }: RequestInfo): boolea
 }
 
 export function parseRequestInfo(method: string, path: string, query: URLSearchParams): RequestInfo {
-  const segments = path.split("/").filter((segment) => segment !== "");
+  const segments = path
+    .split("/")
+    .flatMap((segment) => percentDecode(segment).split("/"))
+    .filter((segment) => segment !== "");
   const nonResource: RequestInfo = {
     isResourceRequest: false,
     path,
@@ -79,10 +82,10 @@ export function parseRequestInfo(method: string, path: string, query: URLSearchP
 
   let namespace = "";
   if (rest[0] === "namespaces" && rest.length > 1) {
-    namespace = percentDecode(rest[1] as string);
+    namespace = rest[1] as string;
     if (rest.length > 2 && !namespaceSubresources.has(rest[2] as string)) rest = rest.slice(2);
   }
-  const parts = rest.map((segment, position) => (position < 2 ? percentDecode(segment) : segment));
+  const parts = rest;
   const resource = parts[0] ?? "";
   let name = parts[1] ?? "";
   const subresource = parts[2] ?? "";
@@ -112,11 +115,9 @@ export function parseRequestInfo(method: string, path: string, query: URLSearchP
 
 /** A selector that pins one name is authorised like access to that name. Returns that name, or "". */
 export function nameInFieldSelector(selector: string): string {
-  for (const term of selector.split(",")) {
-    const match = /^metadata\.name==?([^=!].*)$/.exec(term);
-    if (match !== null && /^[^/%]+$/.test(match[1] as string) && match[1] !== "." && match[1] !== "..") return match[1] as string;
-  }
-  return "";
+  const terms = attempt(() => parseFieldSelector(selector));
+  const name = terms?.find(({ field, operator }) => field === "metadata.name" && operator === "=")?.value ?? "";
+  return nameIsPathSegment(name, false).length === 0 ? name : "";
 }
 
 /** Text with an invalid escape is returned unchanged. */

@@ -7,12 +7,13 @@ import {
   isTime,
   JSONPathError,
   type JSONPathQuery,
+  type JSONValue,
   type KubernetesObject,
   nameColumn,
   type TableCell,
   type TableDefinition,
 } from "@lenj/apimachinery";
-import { stringifyExactJSON } from "@lenj/apimachinery/schema";
+import { sortedJSON } from "@lenj/apimachinery/apply";
 import type { apiextensionsv1 } from "@lenj/proto/k8s";
 
 type PrinterColumn = apiextensionsv1.CustomResourceColumnDefinition;
@@ -51,12 +52,21 @@ function queryOf(path: string): JSONPathQuery | undefined {
   }
 }
 
+/** As Go prints it. */
+function textOf(value: unknown): string {
+  if (value === null) return "<no value>";
+  if (typeof value === "object") return sortedJSON(value as JSONValue);
+  if (typeof value !== "number" || Number.isInteger(value)) return String(value);
+  const hasExponent = Math.abs(value) < 1e-4 || Math.abs(value) >= 1e6;
+  return hasExponent ? value.toExponential().replace(/(?<=e[+-])\d$/, "0$&") : String(value);
+}
+
 /** A value of another type than the column's shows nothing. */
 function cellOf(type: ColumnDefinition["type"], value: unknown, nowMs: number): TableCell {
-  if (value === undefined || value === null) return null;
+  if (value === undefined) return null;
   switch (type) {
     case "string":
-      return typeof value === "string" ? value : stringifyExactJSON(value);
+      return textOf(value);
     case "integer":
       return typeof value === "number" || typeof value === "bigint" ? Math.trunc(Number(value)) : null;
     case "number":
@@ -65,6 +75,7 @@ function cellOf(type: ColumnDefinition["type"], value: unknown, nowMs: number): 
       return typeof value === "boolean" ? value : null;
     case "date":
       if (typeof value !== "string") return null;
+      if (value === "" || value === "null") return "<unknown>";
       return isTime(value) ? formatAge(value, nowMs) : "<invalid>";
   }
 }

@@ -28,6 +28,8 @@ import { type CustomTools, customVersions, storedVersion } from "./versions.js";
 const resource = { group: "apiextensions.k8s.io", resource: "customresourcedefinitions" } as const;
 const finalizer = "customresourcecleanup.apiextensions.k8s.io";
 const retryMs = 1_000;
+/** From the deletionTimestamp, which is rounded down to a second. */
+const terminatingMinMs = 1_500;
 /** Built-in resources that lie in the store where instances of a definition of the same name would. */
 const overlapping: ReadonlySet<string> = new Set(["apiregistration.k8s.io/apiservices", "apiextensions.k8s.io/customresourcedefinitions"]);
 /** Reasons of the condition while instances are being deleted. */
@@ -167,18 +169,21 @@ export class CustomResources {
     });
     const isOverlapping = overlapping.has(memberOf(definition));
     const isEstablished = isTrue(definition, "Established") && !isOverlapping;
+    if (!instanceDeletions.has(conditionOf(definition, "Terminating")?.reason ?? "")) {
+      // Its own change calls again.
+      await this.#writeStatus(terminating("True", "InstanceDeletionInProgress", "CustomResource deletion is in progress"), signal);
+      return true;
+    }
     if (isEstablished) {
-      if (!instanceDeletions.has(conditionOf(definition, "Terminating")?.reason ?? "")) {
-        // Its own change calls again.
-        await this.#writeStatus(terminating("True", "InstanceDeletionInProgress", "CustomResource deletion is in progress"), signal);
-        return true;
-      }
       const left = await this.#deleteInstances(definition, signal);
       if (left !== "none") {
         if (left !== "some") await this.#writeStatus(terminating("True", "InstanceDeletionFailed", left.failure), signal);
         return false;
       }
     }
+    // Clients wait for Terminating=True. While another finalizer holds the definition, showing it for a moment delays no deletion.
+    const ageMs = this.#tools.clock.wallMs() - Date.parse(definition.metadata?.deletionTimestamp ?? "");
+    if (finalizers.length > 1 && ageMs < terminatingMinMs) return false;
     const ended = isEstablished
       ? terminating("False", "InstanceDeletionCompleted", "removed all instances")
       : isOverlapping

@@ -46,7 +46,7 @@ export function planStatus(definition: Definition, group: readonly Definition[],
   if (!semanticEqual(definition.spec.names, status.acceptedNames)) {
     const { names, condition } = acceptNames(definition, group);
     let next = withCondition({ ...status, acceptedNames: names }, condition, nowMs);
-    if (!isTrue(definition, "Established"))
+    if (!isTrue(definition, "Established") && (condition.status === "True" || !conditionOf(definition, "Established")))
       next = withCondition(
         next,
         condition.status === "True"
@@ -87,9 +87,8 @@ function acceptNames(
 ): { names: Names; condition: Omit<Condition, "lastTransitionTime"> } {
   const wanted = definition.spec.names;
   const accepted: Partial<Names> = definition.status?.acceptedNames ?? {};
-  const others = group
-    .filter(({ metadata }) => metadata?.name !== definition.metadata?.name)
-    .flatMap(({ status }) => status?.acceptedNames ?? []);
+  // Its own names count, so an update cannot make the singular a short name.
+  const others = group.flatMap(({ status }) => status?.acceptedNames ?? []);
   const resources = new Set(others.flatMap(({ plural, singular, shortNames }) => [plural, singular, ...(shortNames ?? [])]));
   const kinds = new Set(others.flatMap(({ kind, listKind }) => [kind, listKind]));
   const names = { ...accepted } as Names;

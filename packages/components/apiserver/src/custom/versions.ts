@@ -16,7 +16,7 @@ import {
 import { equalJSON } from "@lenj/base";
 import { decodeUTF8 } from "@lenj/base/bytes";
 import type { WebhookCaller } from "../core/webhook.js";
-import { nothingToFinish, type ResourceExtension } from "../handlers/extension.js";
+import type { ResourceExtension } from "../handlers/extension.js";
 import { SchemaCodec } from "../resources/schema-codec.js";
 import type { Awaitable, VersionForm, VersionSource } from "../resources/version-form.js";
 import { type ConvertAll, convertByName, convertByWebhook, convertOnlyFrom } from "./convert.js";
@@ -135,10 +135,8 @@ function after<T, R>(value: Awaitable<T>, then: (value: T) => Awaitable<R>): Awa
 function refusingLateComers({ spec }: Definition, { isTerminating }: CustomState): ResourceExtension {
   const resource = { group: spec.group, resource: spec.names.plural };
   return {
-    beginCreate: async (object) => {
-      if (isTerminating())
-        throw newForbidden(resource, object.metadata?.name ?? "", "create not allowed while custom resource definition is terminating");
-      return nothingToFinish;
+    checkCreate: (name) => {
+      if (isTerminating()) throw newForbidden(resource, name, "create not allowed while custom resource definition is terminating");
     },
   };
 }

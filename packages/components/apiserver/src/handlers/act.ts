@@ -1,5 +1,7 @@
 // POSTs that store nothing under their own name: actions on an object, and questions that are answered at once.
+
 import { type KubernetesObject, metadataOf, newMethodNotSupported, wipeSystemMetadata } from "@lenj/apimachinery";
+import { checkKeyName } from "../registry/preconditions.js";
 import { admitWrite } from "./admit.js";
 import { adoptNamespace } from "./body.js";
 import { type Call, groupResourceOf, type WriteOptions } from "./call.js";
@@ -28,6 +30,7 @@ export async function actOn(context: HandlerContext, call: Call, body: Kubernete
     track: () => context.managedFields.onCreate(body, { call, options }),
   });
   if (action !== undefined) return action(context, call, { body, dryRun, validate: admitted.validate });
+  checkKeyName(call);
   let validated: Promise<void> | undefined;
   const validate = (object: KubernetesObject): Promise<void> => (validated ??= admitted.validate(object));
   const { user, namespace, name, signal } = call;

@@ -37,7 +37,7 @@ export async function applyObject(
     }
     const object = await appliedObject(context, call, undefined, request);
     if (object.metadata?.uid) throw newConflict(groupResourceOf(call), call.name, uidWithoutObject(object.metadata.uid));
-    await call.authorize?.("create");
+
     try {
       return { state: await createObject(context, call, object, options, { hasManagedFields: true, isUpdate: true }), isNew: true };
     } catch (error) {

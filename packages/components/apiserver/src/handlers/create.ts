@@ -13,7 +13,7 @@ import { dropRepeatedOwners } from "./owner-references.js";
 export interface CreateSettings {
   /** Server-side apply has settled who owns what already. */
   readonly hasManagedFields?: boolean;
-  /** A PUT or an apply of what does not exist: the metadata stays as it was sent, and a resourceVersion is ignored. */
+  /** A PUT or an apply of what does not exist: the metadata stays as it was sent, a resourceVersion is ignored, and the user must be allowed to create. */
   readonly isUpdate?: boolean;
 }
 
@@ -34,6 +34,7 @@ export async function createObject(
   adoptNamespace(object, call);
   if (declaration.scope === "Namespaced" && call.namespace === "") throw newBadRequest("an empty namespace may not be set during creation");
   if (!meta.resourceVersion) delete meta.resourceVersion;
+  call.endpoint.resource.extension?.checkCreate?.(meta.name ?? "");
   const admitted = await admitWrite(context, call, {
     operation: "CREATE",
     object,
@@ -49,7 +50,11 @@ export async function createObject(
   const state = await createStored(context, call, object, {
     dryRun: options.dryRun,
     isUpdate: settled.isUpdate === true,
-    ...admitted,
+    check: admitted.check,
+    validate: async (valid) => {
+      if (settled.isUpdate === true) await call.authorize?.("create");
+      await admitted.validate(valid);
+    },
     needsManagedFields: settled.hasManagedFields === true,
   });
   return decorated(call, state);

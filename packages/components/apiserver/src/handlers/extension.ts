@@ -13,6 +13,8 @@ interface ExtensionCall {
 }
 
 export interface ResourceExtension {
+  /** Runs before admission. Throws StatusError to refuse. */
+  checkCreate?(name: string): void;
   /** Runs before preparation and validation; may fill in `object`. Throws StatusError to refuse. */
   beginCreate?(object: KubernetesObject, call: ExtensionCall, dryRun: boolean): Promise<FinishWrite>;
   beginUpdate?(object: KubernetesObject, old: KubernetesObject, call: ExtensionCall, dryRun: boolean): Promise<FinishWrite>;

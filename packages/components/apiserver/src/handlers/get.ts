@@ -1,6 +1,7 @@
 import { newNotFound } from "@lenj/apimachinery";
 import type { CachedObject } from "../core/cached-object.js";
 import { requireListRevision, requireRevision } from "../core/list-options.js";
+import { checkKeyName } from "../registry/preconditions.js";
 import type { ObjectStore } from "../resources/object-store.js";
 import { storeOf } from "../resources/served-resources.js";
 import { type Call, groupResourceOf, staleRevisionOf } from "./call.js";
@@ -15,6 +16,7 @@ import { freshnessTimeoutMs, tooLargeResourceVersion } from "./list.js";
  */
 export async function getObject(context: HandlerContext, call: Call, resourceVersion = ""): Promise<CachedObject> {
   if (call.endpoint.declaration.storage === undefined) return getComputed(context, call);
+  checkKeyName(call);
   const store = storeOf(call.endpoint.resource);
   // Upstream has no watch cache for what expires, and its store words this as for a list.
   if (resourceVersion !== "" && call.endpoint.declaration.storage.ttlSeconds !== undefined) requireListRevision(resourceVersion);

@@ -46,12 +46,14 @@ export async function patchObject(context: HandlerContext, call: Call, request: 
   return request.type === "apply" ? applyObject(context, call, request, update) : updateObject(context, call, update);
 }
 
+export const unsupportedByCustomResources = (): Error =>
+  newUnsupportedMediaType(["application/json-patch+json", "application/merge-patch+json", "application/apply-patch+yaml"]);
+
 /** The patch as a change of an object of the endpoint's kind. */
 export function patchingBy(context: HandlerContext, call: Call, request: PatchRequest): UpdateRequest {
   const { options, type } = request;
   // A custom resource has no strategic merge patch, and its subresources have none either.
-  if (type === "strategic" && call.endpoint.declaration.definition !== undefined)
-    throw newUnsupportedMediaType(["application/json-patch+json", "application/merge-patch+json", "application/apply-patch+yaml"]);
+  if (type === "strategic" && call.endpoint.declaration.definition !== undefined) throw unsupportedByCustomResources();
   call.audit.requestPatch(request.patch);
   if (type === "apply") return { options, hasManagedFields: true, makeNext: (live) => appliedObject(context, call, live, request) };
   return { options, makeNext: (old) => patched(call, old, request) };

@@ -69,7 +69,7 @@ function predicate(
 function refuseUnknownFields(declaration: ResourceDeclaration, terms: Requirements): void {
   const { scope, selectableFields, definition } = declaration;
   // A built-in kind with fields of its own lists all that it has.
-  const hasNamespace = scope === "Namespaced" || selectableFields.length === 0 || definition !== undefined;
+  const hasNamespace = scope === "Namespaced" || (selectableFields.length === 0 && definition === undefined);
   for (const { field } of terms) {
     if (
       field === "metadata.name" ||

@@ -47,7 +47,7 @@ export async function replaceObject(
     const object = cloneRequest(body);
     const meta = metadataOf(object);
     if (meta.uid) throw newStoragePreconditionFailed(call, preconditionText("UID", meta.uid), options.dryRun);
-    await call.authorize?.("create");
+
     try {
       return { state: await createObject(context, call, object, options, { isUpdate: true }), isNew: true };
     } catch (error) {

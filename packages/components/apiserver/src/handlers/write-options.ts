@@ -4,6 +4,7 @@ import { decodeUTF8, encodeUTF8, utf8Length } from "@lenj/base/bytes";
 import type { WriteOptions } from "./call.js";
 
 const fieldManagerLengthMax = 128;
+const unprintable = /(?! )[\p{C}\p{Z}]/gu;
 const validations: ReadonlySet<string> = new Set(["Strict", "Warn", "Ignore"]);
 
 export type WriteOptionsKind = "CreateOptions" | "UpdateOptions" | "PatchOptions";
@@ -27,9 +28,15 @@ export function checkWriteOptions(raw: RawWriteOptions, kind: WriteOptionsKind, 
     }
   }
   if (utf8Length(raw.fieldManager) > fieldManagerLengthMax) errors.push(field.tooLong("fieldManager", fieldManagerLengthMax));
-  for (const { 0: character, index } of raw.fieldManager.matchAll(/\p{C}/gu)) {
+  for (const { 0: character, index } of raw.fieldManager.matchAll(unprintable)) {
     const code = (character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, "0");
-    errors.push(field.invalid("fieldManager", raw.fieldManager, `invalid character U+${code} (at position ${index})`));
+    errors.push(
+      field.invalid(
+        "fieldManager",
+        raw.fieldManager,
+        `invalid character U+${code} (at position ${utf8Length(raw.fieldManager.slice(0, index))})`,
+      ),
+    );
   }
   if (raw.dryRun.some((value) => value !== "All")) errors.push(field.notSupported("dryRun", raw.dryRun, ["All"]));
   if (raw.fieldValidation !== "" && !validations.has(raw.fieldValidation)) {
@@ -56,6 +63,6 @@ export function rawWriteOptions(query: URLSearchParams): RawWriteOptions {
 }
 
 function defaultFieldManager(userAgent: string): string {
-  const name = userAgent.split("/")[0] ?? "";
+  const name = (userAgent.split("/")[0] ?? "").replace(unprintable, "");
   return name === "" ? "unknown" : decodeUTF8(encodeUTF8(name).subarray(0, fieldManagerLengthMax));
 }

@@ -7,7 +7,7 @@ import type { Call } from "../handlers/call.js";
 import type { Action, RegistryContext } from "../handlers/handler-context.js";
 import { storeOf } from "../resources/served-resources.js";
 import { withPodCondition } from "./pod-conditions.js";
-import { newStoragePreconditionFailed, preconditionText } from "./preconditions.js";
+import { checkKeyName, newStoragePreconditionFailed, preconditionText } from "./preconditions.js";
 
 const subject = { group: "", resource: "pods/binding" } as const;
 
@@ -24,6 +24,7 @@ export async function bindPod(context: RegistryContext, call: Call, { body, dryR
   if (texts.length > 0) throw newPlainError(aggregate(texts));
   await validate(body);
   if (call.name === "") throw newBadRequest("Name parameter required.");
+  checkKeyName(call);
   const store = storeOf(call.endpoint.resource);
   const result = await store.update(
     store.keyOf(call.namespace, call.name),

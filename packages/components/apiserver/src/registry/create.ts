@@ -55,8 +55,9 @@ export async function createStored(
       return state;
     } catch (error) {
       if (!isStatusError(error, "AlreadyExists")) throw error;
-      if (!isGenerated) throw await explainExisting(call, object, error);
-      if (attempt >= generatedNameAttempts) throw newGenerateNameConflict(groupResourceOf(call), candidate.metadata?.name ?? "");
+      if (isGenerated && attempt < generatedNameAttempts) continue;
+      const { name = "", generateName } = metadataOf(candidate);
+      throw await explainExisting(call, candidate, generateName ? newGenerateNameConflict(groupResourceOf(call), name) : error);
     }
   }
 }

@@ -14,7 +14,7 @@ import { type Call, contextOf } from "../handlers/call.js";
 import type { RegistryContext } from "../handlers/handler-context.js";
 import type { Change, ChangeResult } from "../resources/object-store.js";
 import { storeOf } from "../resources/served-resources.js";
-import { newStoragePreconditionFailed, preconditionText } from "./preconditions.js";
+import { checkKeyName, newStoragePreconditionFailed, preconditionText } from "./preconditions.js";
 
 export interface Deletion {
   readonly options: DeleteOptions;
@@ -34,6 +34,7 @@ export interface DeleteResult {
 export async function deleteStored(context: RegistryContext, call: Call, deletion: Deletion, known?: CachedObject): Promise<DeleteResult> {
   const { declaration, resource } = call.endpoint;
   const { extension } = resource;
+  checkKeyName(call);
   const store = storeOf(resource);
   const key = store.keyOf(call.namespace, call.name);
   const dryRun = (deletion.options.dryRun ?? []).length > 0;

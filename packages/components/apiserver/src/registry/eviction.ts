@@ -3,6 +3,7 @@
 // E1. Admission sees the Eviction alone: neither the pod's new condition nor its deletion.
 // E2. The client's preconditions hold before the pod is changed. As upstream, the budget is charged before they are checked.
 // E3. A pod that goes free of charge because of its state goes only in that state.
+
 import {
   checkDeletePreconditions,
   cloneJSON,
@@ -29,6 +30,7 @@ import { freshnessTimeoutMs, tooLargeResourceVersion } from "../handlers/list.js
 import { storeOf } from "../resources/served-resources.js";
 import { deleteStored } from "./delete.js";
 import { withPodCondition } from "./pod-conditions.js";
+import { checkKeyName } from "./preconditions.js";
 
 type Budget = policyv1.PodDisruptionBudget;
 
@@ -50,6 +52,7 @@ export async function evictPod(context: RegistryContext, call: Call, action: Act
   if (action.dryRun && eviction.deleteOptions !== undefined) eviction.deleteOptions.dryRun ??= ["All"];
   await action.validate(eviction);
   const options = (eviction.deleteOptions ?? (action.dryRun ? { dryRun: ["All"] } : {})) as DeleteOptions;
+  checkKeyName(call);
   const store = storeOf(call.endpoint.resource);
   for (;;) {
     const state = await store.get(store.keyOf(call.namespace, call.name), call.signal);
@@ -60,7 +63,11 @@ export async function evictPod(context: RegistryContext, call: Call, action: Act
       budget === undefined ? pod.status?.phase === "Pending" && !pod.metadata?.deletionTimestamp : isUnhealthyAndFree(pod, budget);
     if (budget !== undefined && !isFree) await charge(context, call, { budget, writeBudget, dryRun: (options.dryRun ?? []).length > 0 });
     const isPinned = isFree && options.preconditions?.resourceVersion === undefined;
-    const preconditions = isPinned ? { ...options.preconditions, resourceVersion: pod.metadata?.resourceVersion } : options.preconditions;
+    // As upstream, an unhealthy pod's version replaces the one that the client gave.
+    const preconditions =
+      isPinned || (isFree && budget !== undefined)
+        ? { ...options.preconditions, resourceVersion: pod.metadata?.resourceVersion }
+        : options.preconditions;
     try {
       await markAndDelete(context, call, { ...options, preconditions }, state);
       return newSuccess(201);

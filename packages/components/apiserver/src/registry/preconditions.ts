@@ -1,5 +1,5 @@
 // Failed preconditions in upstream's words.
-import { newConflict, newPlainError, type StatusError } from "@lenj/apimachinery";
+import { nameIsPathSegment, newBadRequest, newConflict, newPlainError, type StatusError } from "@lenj/apimachinery";
 import { type Call, groupResourceOf } from "../handlers/call.js";
 import { storeOf } from "../resources/served-resources.js";
 
@@ -14,6 +14,12 @@ export function newStoragePreconditionFailed(call: Call, text: string, dryRun = 
   const key = (dryRun ? `/${call.endpoint.declaration.storage?.prefix}/` : store.keyPrefix) + store.keyOf(call.namespace, call.name);
   const why = `StorageError: invalid object, Code: 4, Key: ${key}, ResourceVersion: 0, AdditionalErrorMsg: ${text}`;
   return newConflict(groupResourceOf(call), call.name, why);
+}
+
+/** Upstream finds a bad name only when it makes the key, so the errors of the options and the body come first. */
+export function checkKeyName({ name }: Pick<Call, "name">): void {
+  const problems = nameIsPathSegment(name, false);
+  if (problems.length > 0) throw newBadRequest(`Name parameter invalid: ${JSON.stringify(name)}: ${problems.join(";")}`);
 }
 
 /** For the resourceVersion of an update. Upstream has no status for one that is not a number. */

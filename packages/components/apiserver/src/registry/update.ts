@@ -22,7 +22,7 @@ import { keepTimesOfNoChange } from "../handlers/managed-fields.js";
 import type { Change, ChangeResult } from "../resources/object-store.js";
 import { storeOf } from "../resources/served-resources.js";
 import { asReadBack } from "./create.js";
-import { checkIsRevision, newStoragePreconditionFailed, preconditionText } from "./preconditions.js";
+import { checkIsRevision, checkKeyName, newStoragePreconditionFailed, preconditionText } from "./preconditions.js";
 
 export interface StoredUpdate {
   readonly dryRun: boolean;
@@ -41,6 +41,7 @@ export interface StoredUpdate {
 export async function updateStored(context: RegistryContext, call: Call, update: StoredUpdate): Promise<CachedObject> {
   const { resource, declaration } = call.endpoint;
   const { extension } = resource;
+  checkKeyName(call);
   const store = storeOf(resource);
   const key = store.keyOf(call.namespace, call.name);
   let finish: FinishWrite = nothingToFinish;

@@ -32,6 +32,13 @@ describe("pods/eviction", () => {
   const condition = (about: object) => ({ type: "DisruptionAllowed", lastTransitionTime: "2026-01-01T00:00:00Z", message: "", ...about });
   const allow = (status: object) => write("PATCH", `${budgets}/web/status`, { status: { observedGeneration: 1, ...status } });
 
+  it("ignores the resourceVersion in the preconditions for an unhealthy pod that may go", async () => {
+    await write("PATCH", `${pods}/a/status`, { status: { conditions: [] } });
+    await allow({ currentHealthy: 1, desiredHealthy: 1 });
+    const eviction = { metadata: { name: "a" }, deleteOptions: { preconditions: { resourceVersion: "1" } } };
+    expect(await write("POST", `${pods}/a/eviction`, eviction)).toMatchObject({ status: "Success" });
+  });
+
   it("waits for the controller's first look, then takes what is allowed and no more", async () => {
     expect(await evict("a")).toMatchObject({
       code: 429,

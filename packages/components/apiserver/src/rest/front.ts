@@ -104,7 +104,7 @@ export class RESTFront {
     const name = request.parts[1] ?? "";
     const endpoint = endpointOf(resource, subresource);
     record.isDeprecated = declaration.deprecationWarning !== undefined;
-    checkRoute(request, exchange.method, endpoint);
+    checkRoute(request, exchange.method, endpoint, record.warnings);
     checkMediaTypes(request, exchange, endpoint);
     const call = callOf(record, { endpoint, namespace: request.namespace, name, signal });
     await serveResource({ context, call, request, exchange, answer });

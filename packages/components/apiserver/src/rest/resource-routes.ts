@@ -1,6 +1,7 @@
 // Resource requests: from method, path and body to the handlers, and from their results to an answer.
+
 import { type KubernetesObject, newBadRequest, newDeleteSuccess, newMethodNotSupported, queryBoolean } from "@lenj/apimachinery";
-import { parseListOptions } from "../core/list-options.js";
+import { parseListOptions, validateListOptions } from "../core/list-options.js";
 import { actOn } from "../handlers/act.js";
 import { decodeBody } from "../handlers/body.js";
 import { groupResourceOf } from "../handlers/call.js";
@@ -9,7 +10,9 @@ import { deleteCollection, deleteObject } from "../handlers/delete.js";
 import { getObject } from "../handlers/get.js";
 import type { ResourceRequest } from "../handlers/handler-context.js";
 import { listObjects } from "../handlers/list.js";
+import { selectionOf } from "../handlers/selection.js";
 import { replaceObject } from "../handlers/update.js";
+import { storeOf } from "../resources/served-resources.js";
 import { blankObject } from "./encode-watch.js";
 import { readDeleteOptions, readObjectBody, writeOptions } from "./request-body.js";
 import { representationFor, sendDocument, sendObject, sendState } from "./respond.js";
@@ -65,8 +68,8 @@ async function serveCreate({ context, call, exchange, answer }: ResourceRequest)
   const { declaration } = call.endpoint;
   // What is answered and not kept has neither columns nor metadata of its own.
   const representation = representationFor(answer, declaration.gvk, declaration.storage !== undefined);
-  const options = writeOptions(exchange, "CreateOptions", call);
   const body = await readObjectBody(context, exchange);
+  const options = writeOptions(exchange, "CreateOptions", call);
   const object = await context.slicer.stage(body, () => decodeBody(call, body, declaration.gvk, options));
   if (declaration.storage === undefined) {
     const result: KubernetesObject = await actOn(context, call, object, options);
@@ -100,7 +103,11 @@ async function serveDelete({ context, call, exchange, answer }: ResourceRequest)
 async function serveDeleteCollection({ context, call, exchange, answer }: ResourceRequest): Promise<void> {
   const { declaration } = call.endpoint;
   const representation = representationFor(answer, declaration.gvk, true);
+  const given = parseListOptions(exchange.query);
+  // The errors of the selection come before those of the deletion.
+  validateListOptions(given);
+  selectionOf(call, given, storeOf(call.endpoint.resource));
   const options = await readDeleteOptions(context, exchange, call);
-  const select = { ...parseListOptions(exchange.query), watch: false };
+  const select = { ...given, watch: false };
   await sendList({ context, call, answer }, await deleteCollection(context, call, select, options), representation);
 }

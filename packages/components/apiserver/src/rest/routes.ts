@@ -1,30 +1,30 @@
 // Which methods a path of a served resource has. Upstream's router answers for built-in kinds, and one handler for all custom resources.
 // Source: k8s.io/apiserver pkg/endpoints/installer.go, k8s.io/apiextensions-apiserver pkg/apiserver/customresource_handler.go.
 
-import { nameIsPathSegment, newBadRequest, newMethodNotSupported, newNotFound, StatusError, type Verb } from "@lenj/apimachinery";
+import { newMethodNotSupported, newNotFound, StatusError, type Verb } from "@lenj/apimachinery";
 import { acceptedMediaTypes, mediaTypeOf } from "../core/media-type.js";
 import type { RequestInfo } from "../core/request-info.js";
+import type { Warnings } from "../core/warnings.js";
 import { spansNamespaces } from "../handlers/call.js";
 import type { Endpoint } from "../resources/served-resources.js";
 import type { Exchange } from "./exchange.js";
 import { patchTypeOf } from "./serve-patch.js";
 
 /** Throws StatusError for a request that no handler may see. */
-export function checkRoute(request: RequestInfo, method: string, endpoint: Endpoint): void {
+export function checkRoute(request: RequestInfo, method: string, endpoint: Endpoint, warnings: Warnings): void {
   const { declaration, subresource } = endpoint;
   const { verb, namespace, parts } = request;
   const name = parts[1] ?? "";
   const isCustom = declaration.definition !== undefined;
   if (declaration.scope === "Namespaced" && namespace === "" && (name !== "" || !spansNamespaces(verb)))
     throw isCustom || name !== "" ? unknownPath() : methodNotAllowed();
+  if (isCustom && declaration.deprecationWarning !== undefined) warnings.add(declaration.deprecationWarning);
   // What a server behind a proxy is asked is its own affair: OPTIONS, for one.
   if (subresource?.name === "proxy") return;
   if (!isCustom && (parts.length > 3 || (name !== "" && !declaration.verbs.includes("get")))) throw unknownPath();
   const isMisplaced = subresource === undefined && (name === "" ? verb === "update" || verb === "patch" : verb === "create");
   if (!isCustom && (isMisplaced || method === "HEAD")) throw methodNotAllowed();
   checkVerb(endpoint, verb || method.toLowerCase());
-  const problems = nameIsPathSegment(name, false);
-  if (problems.length > 0) throw newBadRequest(`Name parameter invalid: ${JSON.stringify(name)}: ${problems.join(";")}`);
 }
 
 /** Throws StatusError MethodNotAllowed. */

@@ -1,5 +1,5 @@
 // Parts of objects under their own path: status and its like, scale, and actions such as binding and eviction.
-import { type KubernetesObject, newMethodNotSupported, queryBoolean, type Subresource } from "@lenj/apimachinery";
+import { type KubernetesObject, newMethodNotSupported, type Subresource } from "@lenj/apimachinery";
 import { actOn } from "../handlers/act.js";
 import { decodeBody } from "../handlers/body.js";
 import { groupResourceOf } from "../handlers/call.js";
@@ -7,7 +7,7 @@ import { getObject } from "../handlers/get.js";
 import type { ResourceRequest } from "../handlers/handler-context.js";
 import { getScale, patchScale, type Scale, scaleTable, updateScale } from "../handlers/scale.js";
 import { replaceObject } from "../handlers/update.js";
-import { checkWriteOptions, rawWriteOptions } from "../handlers/write-options.js";
+
 import { readObjectBody, writeOptions } from "./request-body.js";
 import { representationFor, sendDocument, sendObject, sendState } from "./respond.js";
 import { readPatch, servePatch } from "./serve-patch.js";
@@ -49,21 +49,15 @@ async function serveScale({ context, call, request, exchange, answer }: Resource
     const scale = decodeBody(call, await readObjectBody(context, exchange), kind, options);
     return send(await updateScale(context, call, scale, options));
   }
-  const { type, ...read } = await readPatch(context, exchange);
-  const raw = {
-    ...rawWriteOptions(exchange.query),
-    isApply: type === "apply",
-    force: queryBoolean(exchange.query, "force"),
-  };
-  const options = checkWriteOptions(raw, "PatchOptions", call.userAgent);
-  await send(await patchScale(context, call, { type, ...read, options, force: raw.force ?? false }));
+  await send(await patchScale(context, call, await readPatch({ context, call, exchange })));
 }
 
 /** POSTs that do something to the object rather than write it. */
 async function serveAction({ context, call, request, exchange, answer }: ResourceRequest, subresource: Subresource): Promise<void> {
   if (request.verb !== "create") throw newMethodNotSupported(groupResourceOf(call), request.verb);
   const representation = representationFor(answer, subresource.gvk, false);
+  const body = await readObjectBody(context, exchange);
   const options = writeOptions(exchange, "CreateOptions", call);
-  const object = decodeBody(call, await readObjectBody(context, exchange), subresource.gvk, options);
+  const object = decodeBody(call, body, subresource.gvk, options);
   await sendDocument(answer, 201, await actOn(context, call, object, options), representation);
 }
