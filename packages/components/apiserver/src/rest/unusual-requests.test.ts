@@ -29,12 +29,20 @@ it("responds with an empty object to the dry run of a deletion that drops the la
   expect((await send("DELETE", `${apps}/deployments/a`, options)).code).toBe(409);
 });
 
-it("gives an atomic value to the writer who adds an empty list to it", async () => {
-  await send("POST", `${apps}/deployments`, workload);
-  const { document } = await send("merge", `${apps}/deployments/a?fieldManager=two`, { spec: { selector: { matchExpressions: [] } } });
+it("gives an atomic list to the writer who adds an empty list to an item, but not an atomic object", async () => {
+  const url = "/apis/networking.k8s.io/v1/namespaces/default/networkpolicies";
+  await send("POST", url, { metadata, spec: { ingress: [{}] } });
+  const spec = { podSelector: { matchExpressions: [] }, ingress: [{ ports: [] }] };
+  const { document } = await send("merge", `${url}/a?fieldManager=two`, { spec });
   expect(document["metadata"]["managedFields"]).toContainEqual(
-    expect.objectContaining({ manager: "two", fieldsV1: { "f:spec": { "f:selector": {} } } }),
+    expect.objectContaining({ manager: "two", fieldsV1: { "f:spec": { "f:ingress": {} } } }),
   );
+});
+
+it("keeps the generation of a NetworkPolicy whose empty policyTypes get their default again", async () => {
+  const url = "/apis/networking.k8s.io/v1/namespaces/default/networkpolicies";
+  await send("POST", url, { metadata, spec: {} });
+  expect((await send("merge", `${url}/a`, { spec: { policyTypes: [] } })).document["metadata"]["generation"]).toBe(1);
 });
 
 it("allocates from a ServiceCIDR that has no condition yet", async () => {
@@ -50,6 +58,12 @@ it("gives the dry run of a Service the network's address, or one that is taken",
   const taken = await addressOf("", "a");
   expect(await addressOf("?dryRun=All", "b", taken)).toBe(taken);
   expect(await addressOf("?dryRun=All", "b")).toMatch(/\.0\.0$/);
+});
+
+it("shows clusterIPs for an ExternalName that was stored with a clusterIP alone", async () => {
+  await send("POST", `${core}/services`, { metadata, spec: { ports: [{ port: 80 }] } });
+  const spec = { type: "ExternalName", externalName: "example.com", clusterIP: "192.0.2.1" };
+  expect((await send("PUT", `${core}/services/a`, { metadata, spec })).document).toHaveProperty("spec.clusterIPs", ["192.0.2.1"]);
 });
 
 it("looks for the object before it parses a patch", async () => {

@@ -68,8 +68,11 @@ function compareAs(shape: Exclude<Shape, { kind: "free" }>, old: JSONValue, next
   return isSameValue(old, next) ? undefined : modifiedNode;
 }
 
-/** Upstream compares what has one owner as Go values, in which an empty list or map differs from the absent one that was stored. */
-const isSameValue = (old: JSONValue, next: JSONValue): boolean => equalJSON(old, next) && !hasGivenEmpty(next);
+const isSameValue = (old: JSONValue, next: JSONValue): boolean => equalJSON(old, next) && !hasEmptyInList(next);
+
+/** Upstream compares the items of a list as Go values, in which an empty list or map differs from the absent one that was stored. */
+const hasEmptyInList = (value: JSONValue): boolean =>
+  Array.isArray(value) ? hasGivenEmpty(value) : Object.values(asMap(value) ?? {}).some(hasEmptyInList);
 
 function compareMaps(shape: MapShape, old: JSONObject, next: JSONObject): Difference | undefined {
   const found = new Collector();

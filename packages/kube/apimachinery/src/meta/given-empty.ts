@@ -16,9 +16,11 @@ export function isGivenEmpty<T extends object>(owner: T | undefined, field: keyo
   return (owner as Marked | undefined)?.[givenEmpty]?.includes(field) === true;
 }
 
-/** At any depth. */
+/** At any depth. A field that has got a default since then does not count. */
 export function hasGivenEmpty(value: unknown): boolean {
-  return typeof value === "object" && value !== null && (givenEmpty in value || Object.values(value).some(hasGivenEmpty));
+  if (typeof value !== "object" || value === null) return false;
+  const owner = value as Marked;
+  return owner[givenEmpty]?.some((field) => owner[field] === undefined) === true || Object.values(owner).some(hasGivenEmpty);
 }
 
 /** As cloneJSON, but the copy has the marks. */
