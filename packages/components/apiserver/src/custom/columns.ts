@@ -23,6 +23,8 @@ const ageOnly: readonly PrinterColumn[] = [
   { name: "Age", type: "date", jsonPath: ".metadata.creationTimestamp", description: "Time at which the object was created." },
 ];
 
+const zeroTimeMs = Date.parse("0001-01-01T00:00:00Z");
+
 /** Columns whose path cannot be read are left out with all that follow them. */
 export function printerTable(printed: readonly PrinterColumn[] | undefined): TableDefinition {
   const columns: ColumnDefinition[] = [nameColumn];
@@ -75,7 +77,7 @@ function cellOf(type: ColumnDefinition["type"], value: unknown, nowMs: number): 
       return typeof value === "boolean" ? value : null;
     case "date":
       if (typeof value !== "string") return null;
-      if (value === "" || value === "null") return "<unknown>";
+      if (value === "" || value === "null" || (isTime(value) && Date.parse(value) === zeroTimeMs)) return "<unknown>";
       return isTime(value) ? formatAge(value, nowMs) : "<invalid>";
   }
 }

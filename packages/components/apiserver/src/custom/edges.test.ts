@@ -75,12 +75,12 @@ it("lists its verbs and patch types, and warns of its deprecation in a refusal",
 });
 
 it("prints the cells of a table as Go does", async () => {
-  const values = { a: null, b: 1234567.5, c: { z: 1, a: 2 }, d: "" };
-  const columns = Object.keys(values).map((name) => ({ name, type: name === "d" ? "date" : "string", jsonPath: `.${name}` }));
+  const values = { a: null, b: 1234567.5, c: { z: 1, a: 2 }, d: "", e: "0001-01-01T00:00:00Z" };
+  const columns = Object.keys(values).map((name) => ({ name, type: name >= "d" ? "date" : "string", jsonPath: `.${name}` }));
   await define({ versions: [{ ...version, additionalPrinterColumns: columns }] });
   await send("POST", widgets, { ...widget, ...values });
   const { document } = await server.front.request("GET", widgets, { headers: { accept: "application/json;as=Table;g=meta.k8s.io;v=v1" } });
-  expect(document["rows"][0]["cells"]).toEqual(["a", "<no value>", "1.2345675e+06", '{"a":2,"z":1}', "<unknown>"]);
+  expect(document["rows"][0]["cells"]).toEqual(["a", "<no value>", "1.2345675e+06", '{"a":2,"z":1}', "<unknown>", "<unknown>"]);
 });
 
 it("drops the owners in a removed version when it is scaled", async () => {

@@ -12,7 +12,7 @@ import {
   newInvalid,
   parseAPIVersion,
 } from "@lenj/apimachinery";
-import { stringifyExactJSON } from "@lenj/apimachinery/schema";
+import { isSchemaError, stringifyExactJSON } from "@lenj/apimachinery/schema";
 import { type DecodedObject, OtherVersion, type ParsedYAML, whyOtherKind } from "../core/codec.js";
 import type { BodyEncoding } from "../core/media-type.js";
 import { type Call, kindOf, type PatchRequest, type WriteOptions } from "./call.js";
@@ -70,7 +70,7 @@ export function normalizePatched(call: Call, patched: KubernetesObject, request:
   try {
     decoded = resource.codec.normalize(patched, kind);
   } catch (error) {
-    throw refuse((error as Error).message);
+    throw refuse((type === "strategic" && isSchemaError(error) && error.converterMessage) || (error as Error).message);
   }
   const all = [...strictProblems, ...decoded.strictProblems];
   checkStrictness({ ...decoded, strictProblems: all }, call, options, (problems) => refuse(`strict decoding error: ${problems}`));

@@ -50,6 +50,19 @@ it("validates what an apply would create before it asks whether the user may cre
   expect((await send("GET", `${core}/configmaps/a`)).code).toBe(404);
 });
 
+it("words a wrong type in a strategic merge patch as the converter does", async () => {
+  await send("POST", `${core}/configmaps`, { metadata });
+  for (const [patch, why] of [
+    [{ data: { a: 1 } }, "cannot convert int64 to string"],
+    [{ data: { a: true } }, "unrecognized type: string"],
+    [{ immutable: "yes" }, "unrecognized type: bool"],
+    [{ data: [] }, "cannot restore map from slice"],
+    [{ metadata: { finalizers: "a" } }, "cannot restore slice from string"],
+    [{ metadata: { generation: 1.5 } }, "cannot convert float64 to int64"],
+  ] as const)
+    expect(await messageOf("strategic", `${core}/configmaps/a`, patch)).toContain(why);
+});
+
 it("suggests a retry for a taken name whenever the object has a generateName", async () => {
   await send("POST", `${core}/configmaps`, { metadata });
   const { document } = await send("POST", `${core}/configmaps`, { metadata: { name: "a", generateName: "a" } });

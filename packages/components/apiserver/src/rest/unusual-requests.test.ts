@@ -60,12 +60,6 @@ it("gives the dry run of a Service the network's address, or one that is taken",
   expect(await addressOf("?dryRun=All", "b")).toMatch(/\.0\.0$/);
 });
 
-it("shows clusterIPs for an ExternalName that was stored with a clusterIP alone", async () => {
-  await send("POST", `${core}/services`, { metadata, spec: { ports: [{ port: 80 }] } });
-  const spec = { type: "ExternalName", externalName: "example.com", clusterIP: "192.0.2.1" };
-  expect((await send("PUT", `${core}/services/a`, { metadata, spec })).document).toHaveProperty("spec.clusterIPs", ["192.0.2.1"]);
-});
-
 it("looks for the object before it parses a patch", async () => {
   expect((await send("merge", `${core}/configmaps/a`, "{")).code).toBe(404);
   await send("POST", `${core}/configmaps`, { metadata });

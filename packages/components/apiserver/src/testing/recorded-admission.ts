@@ -24,6 +24,7 @@ export interface RecordedAnswer extends TestAnswer {
 const patchTypes: Readonly<Record<string, string>> = {
   merge: "application/merge-patch+json",
   json: "application/json-patch+json",
+  strategic: "application/strategic-merge-patch+json",
   apply: "application/apply-patch+yaml",
 };
 
@@ -50,7 +51,7 @@ export class RecordedServer implements AsyncDisposable {
     return server;
   }
 
-  /** `method` may be a type of patch: merge, json or apply. */
+  /** `method` may be a type of patch: merge, json, strategic or apply. */
   async send(method: string, url: string, body?: object | string): Promise<RecordedAnswer> {
     this.#reviews = [];
     const headers = { "content-type": patchTypes[method] ?? "application/json" };

@@ -230,7 +230,7 @@ class DecodePass {
     if (typeof value !== "number" && typeof value !== "bigint") throw this.#mismatch(schema, value);
     if (typeof value === "bigint" || value < min || value > max)
       throw this.#mismatchOf(schema.goType, value, `number ${value}`, "OUT_OF_RANGE");
-    if (!Number.isInteger(value)) throw this.#mismatchOf(schema.goType, value, `number ${value}`);
+    if (!Number.isInteger(value)) throw this.#mismatch(schema, value, `number ${value}`);
     return value === 0 ? 0 : value; // no -0
   }
 
@@ -249,8 +249,11 @@ class DecodePass {
     if (!this.strictErrors.includes(text)) this.strictErrors.push(text);
   }
 
-  #mismatch(schema: Schema, value: unknown): SchemaError {
-    return this.#mismatchOf(schema.goType, value);
+  #mismatch(schema: Schema, value: unknown, shown?: string): SchemaError {
+    const error = this.#mismatchOf(schema.goType, value, shown);
+    // These stand for types that read their own JSON, also in the converter.
+    if (schema !== stringSchema && schema !== int32Schema) error.converterMessage = converterMessage(schema, value);
+    return error;
   }
 
   #mismatchOf(goType: string, value: unknown, shown: string = jsonTypeName(value), code: SchemaErrorCode = "TYPE_MISMATCH"): SchemaError {
@@ -278,6 +281,17 @@ export function strictPath(path: readonly (string | number)[]): string {
     else text += text === "" ? step : `.${step}`;
   }
   return text;
+}
+
+/** Source: k8s.io/apimachinery pkg/runtime/converter.go fromUnstructured. */
+function converterMessage({ type, goType }: Schema, value: unknown): string {
+  const isInteger = typeof value === "bigint" || Number.isInteger(value);
+  const kinds: Readonly<Record<string, string>> = { array: "slice", object: "map", number: isInteger ? "int64" : "float64" };
+  const from = kinds[jsonTypeName(value)] ?? jsonTypeName(value);
+  if (type === "struct") return `cannot restore struct from: ${from}`;
+  if (type === "map" || type === "list" || type === "bytes") return `cannot restore ${type === "map" ? type : "slice"} from ${from}`;
+  const isConvertible = type === "string" ? isInteger : type !== "bool" && from === "float64";
+  return isConvertible ? `cannot convert ${from} to ${goType}` : `unrecognized type: ${type === "double" ? "float64" : type}`;
 }
 
 function jsonTypeName(value: unknown): string {

@@ -19,6 +19,8 @@ export type SchemaErrorCode =
 /** What decoding and encoding report. Messages are upstream's, without the sentence the api-server puts around them. */
 export class SchemaError extends Error {
   override readonly name = "SchemaError";
+  /** For a value of the wrong type: the message of the converter that reads the result of a strategic merge patch. */
+  converterMessage?: string;
   constructor(
     readonly code: SchemaErrorCode,
     message: string,
