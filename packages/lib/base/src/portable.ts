@@ -14,6 +14,7 @@ export { countBefore, defined, getOrInsert, groupBy, isRecord } from "./collecti
 export { compareStrings } from "./compare-strings.js";
 export { SystemClock } from "./drivers/system-clock.js";
 export { attempt, coded, hasCode, ignoring, messageOf, succeeds } from "./errors.js";
+export { formatFixed, formatGoFloat, quote, trimSpace } from "./go-text.js";
 export { Heap } from "./heap.js";
 export { InvariantError, invariant, unreachable } from "./invariant.js";
 export { canonicalJSON, equalJSON } from "./json.js";
@@ -39,3 +40,4 @@ export { type ClockSpeed, FastClock, formatClockSpeed, parseClockSpeed, untilWal
 export { ManualClock } from "./time/manual-clock.js";
 export { nextTurn } from "./time/next-turn.js";
 export { RunningClock } from "./time/running-clock.js";
+export { isTZDatabaseName } from "./time/zones.js";

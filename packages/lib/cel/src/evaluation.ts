@@ -5,7 +5,7 @@ import { UInt } from "./numbers.js";
 import type { Apply } from "./overload.js";
 import type { Expr } from "./syntax/ast.js";
 import { CelProgramError } from "./syntax/source.js";
-import { describeValue, GrowingList, ListValue, LiteralMap, MapValue, OptionalValue, type Value } from "./values.js";
+import { describeValue, GrowingList, ListValue, LiteralMap, MapValue, OptionalValue, typeOf, type Value } from "./values.js";
 
 export class Frame {
   cost = 0;
@@ -103,7 +103,7 @@ export function slotReader(slot: number, name: string): Planned {
 export function hasField(target: Value, field: string, frame: Frame): boolean {
   frame.charge(1);
   const value = target instanceof OptionalValue ? target.value : target;
-  return value instanceof MapValue && value.get(field) !== undefined;
+  return value !== undefined && lookUp(value, field, true) !== undefined;
 }
 
 export function step(frame: Frame, target: Value, key: Value, isOptional: boolean): Value {
@@ -142,7 +142,7 @@ function indexOf(key: Value): number {
   if (typeof key === "bigint") return Number(key);
   if (key instanceof UInt) return Number(key.value);
   if (typeof key === "number") return Number.isInteger(key) ? key : fail(`unsupported index value ${key} in list`);
-  return fail(`unsupported index type '${typeof key}' in list`);
+  return fail(`unsupported index type '${typeOf(key).name}' in list`);
 }
 
 export function callOf(apply: Apply, args: readonly Evaluate[], cost: CostOf): Evaluate {

@@ -3,10 +3,10 @@
 // J1. What a schema says decides: numbers of `type: number` are doubles, texts with a time format are times.
 // J2. Data that no schema describes is taken as it looks.
 // Source: k8s.io/apiserver pkg/cel/common/valuesunstructured.go.
-import { equalJSON } from "@lenj/base";
-import { CelError } from "./errors.js";
+import { equalJSON, quote } from "@lenj/base";
+import { CelError, noSuchOverload } from "./errors.js";
 import { escapeName, unescapeName } from "./field-names.js";
-import { parseSchemaDuration, parseTimestamp } from "./library/time.js";
+import { parseSchemaDuration, parseTime } from "./library/time.js";
 import { UInt } from "./numbers.js";
 import { type CelType, dynType } from "./types.js";
 import { CelObject, isEqual, ListValue, MapValue, type Value } from "./values.js";
@@ -44,7 +44,7 @@ export function toValue(data: unknown, type: CelType = dynType): Value {
     case "duration":
       return parseSchemaDuration(textOf(data)) ?? fail(`Invalid duration ${String(data)}`);
     case "bytes":
-      return Uint8Array.from(atob(textOf(data)), (char) => char.charCodeAt(0));
+      return bytesOf(textOf(data));
     default:
       return untyped(data);
   }
@@ -69,12 +69,21 @@ function expect(isRight: boolean, data: unknown, what: string): unknown {
 /** Validation lets a list pass for a string that has a format. */
 const textOf = (data: unknown): string => expect(typeof data === "string", data, "string") as string;
 
+/** Stricter than the format `date-time`, which takes "t" and "z" too. The last layout that Kubernetes tries has no zone. */
 function timeOf(text: string): Value {
-  const isDate = /^\d{4}-\d\d-\d\d$/.test(text);
-  return (
-    parseTimestamp(isDate ? `${text}T00:00:00Z` : text.toUpperCase().replace(" ", "T")) ??
-    fail(`Invalid date-time formatted string ${text}`)
-  );
+  const time = parseTime(text) ?? parseTime(`${text}T00:00:00Z`);
+  if (time !== undefined) return time;
+  const extra = /^.{10}T[\d:]{8}(?:[.,]\d+)?(.*)/s.exec(text)?.[1];
+  const why =
+    extra === undefined ? ` as "2006-01-02T15:04:05": cannot parse ${quote(text.slice(10))} as "T"` : `: extra text: ${quote(extra)}`;
+  return fail(`Invalid date-time formatted string ${text}: parsing time ${quote(text)}${why}`);
+}
+
+/** Kubernetes validates the format `byte` with the standard alphabet, but decodes it for rules with the alphabet of URLs. */
+function bytesOf(text: string): Value {
+  const at = text.search(/[+/]/);
+  if (at >= 0) fail(`Invalid byte formatted string ${text}: illegal base64 data at input byte ${at}`);
+  return Uint8Array.from(atob(text), (char) => char.charCodeAt(0));
 }
 
 class JSONMap extends MapValue {
@@ -90,6 +99,7 @@ class JSONMap extends MapValue {
   }
 
   get(key: Value): Value | undefined {
+    if (typeof key !== "string" && this.declared.maxElements !== undefined) throw noSuchOverload();
     if (typeof key !== "string") return undefined;
     const isStruct = this.declared.kind === "struct";
     const name = isStruct ? unescapeName(key) : key;
@@ -102,7 +112,8 @@ class JSONMap extends MapValue {
   }
 
   keys(): Iterable<Value> {
-    return Object.keys(this.data).filter((key) => this.data[key] !== undefined);
+    const keys = Object.keys(this.data).filter((key) => this.data[key] !== undefined);
+    return this.declared.kind === "struct" ? keys.map((key) => escapeName(key) ?? key) : keys;
   }
 
   /** Fields that expressions cannot reach count as well. */
@@ -140,7 +151,7 @@ class JSONList extends ListValue {
     const semantics = this.declared.listSemantics;
     if (semantics === undefined) return super.equals(other);
     if (!(other instanceof ListValue) || other.size !== this.size) return false;
-    if (semantics === "set") return [...this].every((item) => other.contains(item));
+    if (semantics === "set") return [...other].every((item) => this.contains(item));
     const theirs = new Map([...other].map((item) => [elementKey(item, semantics), item]));
     return [...this].every((item) => {
       const found = theirs.get(elementKey(item, semantics));

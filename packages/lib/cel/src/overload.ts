@@ -70,13 +70,22 @@ export function fitsSignature(type: CelType, value: Value): boolean {
 
 const isAny = ({ kind }: CelType): boolean => kind === "param" || kind === "dyn";
 
+/** The errors of these functions show no types. True: they show the name, unless the value is a string or a time. */
+const byTrait: Readonly<Record<string, boolean>> = {
+  size: true,
+  sort: true,
+  "-_": true,
+  ...Object.fromEntries(["!_", "contains", "startsWith", "endsWith", "matches", "find", "findAll"].map((name) => [name, false])),
+};
+
 /** One function for all overloads that may fit: which one it is, the values say. */
 export function dispatch(name: string, candidates: readonly Overload[]): Apply {
   const [only, ...others] = candidates;
   const fail = (args: readonly Value[]): never => {
     const types = args.map((arg) => typeOf(arg).name);
-    const target = only?.isMember === true ? `${types.shift()}.` : "";
-    throw noSuchOverload(`${target}${name}(${types.join(", ")})`);
+    const hasMethods = /^string$|^google/.test(types[0] ?? "");
+    if (Object.hasOwn(byTrait, name)) throw noSuchOverload(byTrait[name] === true && !hasMethods ? name : undefined);
+    throw noSuchOverload(`${name}(${types.join(", ")})`);
   };
   const [first, second] = only?.args ?? [];
   const apply = only?.apply;

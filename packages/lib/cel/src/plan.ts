@@ -28,9 +28,22 @@ import {
 } from "./evaluation.js";
 import { binaryOperators } from "./library/operators.js";
 import { type Apply, dispatch } from "./overload.js";
+import { patternError } from "./pattern.js";
 import type { Bind, Call, Comprehension, Expr, ListExpr, MapExpr, Select, StructExpr } from "./syntax/ast.js";
+import { CelProgramError } from "./syntax/source.js";
 import type { CelType } from "./types.js";
-import { ArrayList, describeValue, ListValue, LiteralMap, MapValue, OptionalValue, StructValue, TypeValue, type Value } from "./values.js";
+import {
+  ArrayList,
+  describeValue,
+  ListValue,
+  LiteralMap,
+  MapValue,
+  OptionalValue,
+  StructValue,
+  TypeValue,
+  typeOf,
+  type Value,
+} from "./values.js";
 
 const createCosts = { list: 10, map: 30, struct: 40 };
 
@@ -209,6 +222,11 @@ class Planner {
     const nodes = expr.target === undefined ? expr.args : [expr.target, ...expr.args];
     const args = nodes.map((arg) => this.plan(arg).run);
     const isMember = expr.target !== undefined;
+    if (["matches", "find", "findAll"].includes(expr.name) && isConstant(nodes[1] as Expr)) {
+      const pattern = (args[1] as Evaluate)(new Frame(Number.POSITIVE_INFINITY));
+      const broken = typeof pattern === "string" ? patternError(pattern) : undefined;
+      if (broken !== undefined) throw new CelProgramError(broken);
+    }
     const all = (this.environment.overloads(expr.name) ?? []).filter((overload) => overload.isMember === isMember);
     const candidates = all.filter(({ id }) => expr.overloads?.includes(id));
     const apply = binaryOperators[expr.name] ?? dispatch(expr.name, candidates);
@@ -331,9 +349,15 @@ class Planner {
           for (let i = 0; i < size; i++) if (!(hasTwo ? turn(frame, BigInt(i), over.at(i)) : turn(frame, over.at(i), null))) break;
         } else if (over instanceof MapValue) {
           for (const key of over.keys()) if (!turn(frame, key, hasTwo ? (over.get(key) as Value) : null)) break;
-        } else throw noSuchOverload();
+        } else fail(hasTwo ? `unsupported comprehension range type: ${goTypeOf(over)}` : `got '${goTypeOf(over)}', expected iterable type`);
         return result(frame);
       },
     };
   }
+}
+
+/** "types.Null": how upstream's errors name a value that is no list or map. */
+function goTypeOf(value: Value): string {
+  const name = typeOf(value).name.replace(/^.*\.|_type$/, "");
+  return `${name === "type" || name === "optional" ? "*" : ""}types.${name.charAt(0).toUpperCase()}${name.slice(1)}`;
 }

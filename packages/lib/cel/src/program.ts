@@ -8,9 +8,9 @@ import { Frame } from "./evaluation.js";
 import { toValue } from "./json-data.js";
 import { planExpression } from "./plan.js";
 import { parseExpression } from "./syntax/parser.js";
-import { CelProgramError, compileError } from "./syntax/source.js";
+import { compileError } from "./syntax/source.js";
 import type { CelType } from "./types.js";
-import { findBrokenPattern, validateLiterals } from "./validate-literals.js";
+import { validateLiterals } from "./validate-literals.js";
 import type { Value } from "./values.js";
 
 /** What a single evaluation may cost: about a tenth of a second upstream. */
@@ -39,8 +39,6 @@ export function compile(source: string, environment: Environment): Program {
   const mistakes = checkExpression(expr, environment);
   if (mistakes.length === 0) mistakes.push(...validateLiterals(expr));
   if (mistakes.length > 0) throw compileError(source, mistakes);
-  const broken = findBrokenPattern(expr);
-  if (broken !== undefined) throw new CelProgramError(broken);
   const plan = planExpression(expr, environment);
   let cost: Range | undefined;
   return {

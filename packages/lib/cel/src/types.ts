@@ -155,9 +155,7 @@ const named: Readonly<Record<string, CelType>> = {
 /** Names that expressions may use as values: `type(x) == string`. */
 export const typeNames: ReadonlyMap<string, CelType> = new Map(
   [
-    ...["bool", "bytes", "double", "int", "string", "uint", "type", "URL", "Quantity", "Semver", "Format", "IP", "CIDR"].map(
-      (key) => named[key] as CelType,
-    ),
+    ...["bool", "bytes", "double", "int", "string", "uint", "type", "IP", "CIDR"].map((key) => named[key] as CelType),
     durationType,
     timestampType,
     nullType,

@@ -20,18 +20,6 @@ function succeeds(parse: () => unknown): boolean {
   return attempt(() => parse() !== undefined) ?? false;
 }
 
-/** The first pattern of find() or findAll() that cannot be read, in Go's words. */
-export function findBrokenPattern(expr: Expr): string | undefined {
-  const literal = expr.kind === "call" && (expr.name === "find" || expr.name === "findAll") ? expr.args[0] : undefined;
-  const error = literal?.kind === "literal" && typeof literal.value === "string" ? patternError(literal.value) : undefined;
-  if (error !== undefined) return error;
-  for (const child of childrenOf(expr)) {
-    const found = findBrokenPattern(child);
-    if (found !== undefined) return found;
-  }
-  return undefined;
-}
-
 export function validateLiterals(root: Expr): Mistake[] {
   const mistakes: Mistake[] = [];
   const visit = (expr: Expr, isMixedAllowed: boolean): void => {
@@ -85,21 +73,21 @@ function unfit(clause: Clause, expr: Expr): Expr | undefined {
 }
 
 function mixed(expr: Expr): Mistake[] {
-  if (expr.kind === "list") return firstOther(expr.elements);
+  if (expr.kind === "list") return others(expr.elements).slice(0, 1);
   if (expr.kind !== "map") return [];
-  return [...firstOther(expr.entries.map(({ key }) => ({ value: key, isOptional: false }))), ...firstOther(expr.entries)];
+  return [...others(expr.entries.map(({ key }) => ({ value: key, isOptional: false }))), ...others(expr.entries)];
 }
 
-function firstOther(elements: readonly { readonly value: Expr; readonly isOptional: boolean }[]): Mistake[] {
+function others(elements: readonly { readonly value: Expr; readonly isOptional: boolean }[]): Mistake[] {
   const types = elements.map(({ value, isOptional: isWrapped }) => {
     const type = value.type as CelType;
     return isWrapped && isOptional(type) ? (type.params[0] as CelType) : type;
   });
   const [first] = types;
-  const other = types.findIndex((type) => first !== undefined && !isSameType(type, first));
-  if (other < 0) return [];
-  const message = `expected type '${formatType(first as CelType)}' but found '${formatType(types[other] as CelType)}'`;
-  return [{ offset: elements[other]?.value.offset ?? 0, message }];
+  return types.flatMap((type, i) => {
+    if (first === undefined || isSameType(type, first)) return [];
+    return [{ offset: elements[i]?.value.offset ?? 0, message: `expected type '${formatType(first)}' but found '${formatType(type)}'` }];
+  });
 }
 
 export function childrenOf(expr: Expr): readonly Expr[] {

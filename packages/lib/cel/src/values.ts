@@ -2,9 +2,10 @@
 //
 // Lists, maps and objects are interfaces, because most of them are JSON data that is converted only where an expression looks.
 
+import { formatGoFloat } from "@lenj/base";
 import { compareBytes } from "@lenj/base/bytes";
 import { CelError, noSuchOverload } from "./errors.js";
-import { formatDouble, UInt } from "./numbers.js";
+import { UInt } from "./numbers.js";
 import {
   boolType,
   bytesType,
@@ -97,6 +98,11 @@ export abstract class MapValue extends CelObject {
   /** Undefined when there is no such key. */
   abstract get(key: Value): Value | undefined;
   abstract keys(): Iterable<Value>;
+
+  /** The result of `in`. */
+  has(key: Value): boolean {
+    return this.get(key) !== undefined;
+  }
 
   equals(other: Value): boolean {
     if (!(other instanceof MapValue) || other.size !== this.size) return false;
@@ -277,7 +283,7 @@ export const isComparable = (value: Value): boolean =>
   value instanceof TimestampValue;
 
 /** By characters, as their bytes would compare. */
-function compareTexts(a: string, b: string): number {
+export function compareTexts(a: string, b: string): number {
   if (a === b) return 0;
   const length = Math.min(a.length, b.length);
   for (let i = 0; i < length; i++) {
@@ -307,6 +313,6 @@ export function textLength(text: string): number {
 export function describeValue(value: Value): string {
   if (value === null) return "null";
   if (value instanceof UInt) return String(value.value);
-  if (typeof value === "number") return formatDouble(value);
+  if (typeof value === "number") return formatGoFloat(value);
   return typeof value === "object" ? typeOf(value).name : String(value);
 }

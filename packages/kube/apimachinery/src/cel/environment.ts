@@ -1,4 +1,5 @@
 // CEL environments with the functions that Kubernetes adds to the language.
+import { emulatedRelease } from "@lenj/base";
 import { createEnvironment as createBaseEnvironment, createLibrary, type Environment, type EnvironmentOptions, global } from "@lenj/cel";
 import { authorizerFunctions } from "./authorizer.js";
 import { mutationTypes } from "./mutation-types.js";
@@ -17,4 +18,16 @@ export const createEnvironment = (options: EnvironmentOptions): Environment => c
 export function createMutationEnvironment(options: EnvironmentOptions): Environment {
   const base = createEnvironment({ ...options, typeNamed: mutationTypes });
   return { ...base, overloads: (name) => (name === escapeKey.name ? [escapeKey] : base.overloads(name)) };
+}
+
+/** The release that added a library, and its functions. */
+const additions: readonly (readonly [release: string, names: readonly string[]])[] = [
+  ["1.33", ["semver", "isSemver", "major", "minor", "patch"]],
+  ["1.34", ["slice", "flatten", "sort", "@sortByAssociatedKeys", "lists.range", "reverse", "distinct"]],
+];
+
+/** An expression that is being written may use only what the previous release has, so that a rollback can still evaluate it. */
+export function forNewExpressions(base: Environment): Environment {
+  const missing = additions.flatMap(([release, names]) => (release >= emulatedRelease() ? names : []));
+  return { ...base, overloads: (name) => (missing.includes(name) ? undefined : base.overloads(name)) };
 }

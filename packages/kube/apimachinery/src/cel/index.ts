@@ -36,6 +36,6 @@ export {
   authorizerVariables,
 } from "./authorizer.js";
 export { createDeviceEnvironment } from "./device-type.js";
-export { createEnvironment, createMutationEnvironment } from "./environment.js";
+export { createEnvironment, createMutationEnvironment, forNewExpressions } from "./environment.js";
 export { checkObjectTypes } from "./mutation-types.js";
 export { namespaceType, requestType } from "./request-type.js";

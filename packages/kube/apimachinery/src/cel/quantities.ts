@@ -1,5 +1,6 @@
 // Quantities and semantic versions.
 
+import { quote } from "@lenj/base";
 import { CelError, CelObject, global, isInt64, member, type Overload, quantityType, semverType, succeeds, type Value } from "@lenj/cel";
 import { Quantity, QuantityError } from "../quantity/quantity.js";
 
@@ -43,11 +44,17 @@ function wholeValue({ quantity: { unscaled, scale }, isWrittenWhole }: QuantityV
 }
 
 const compare = (a: QuantityValue, b: QuantityValue): number => a.quantity.compare(b.quantity);
-const areWhole = (a: QuantityValue, b: QuantityValue | bigint): boolean => a.isWrittenWhole && (typeof b === "bigint" || b.isWrittenWhole);
-const sum = (a: QuantityValue, b: QuantityValue | bigint): QuantityValue =>
-  new QuantityValue(a.quantity.add(typeof b === "bigint" ? Quantity.of(b, "DecimalExponent") : b.quantity), areWhole(a, b));
-const difference = (a: QuantityValue, b: QuantityValue | bigint): QuantityValue =>
-  new QuantityValue(a.quantity.subtract(typeof b === "bigint" ? Quantity.of(b, "DecimalExponent") : b.quantity), areWhole(a, b));
+
+function combined(operation: "add" | "subtract"): (a: QuantityValue, b: QuantityValue | bigint) => QuantityValue {
+  return (a, other) => {
+    const b = typeof other === "bigint" ? new QuantityValue(Quantity.of(other, "DecimalExponent")) : other;
+    // A zero leaves the other side as it was written.
+    const isWhole = b.quantity.sign() === 0 ? a.isWrittenWhole : b.isWrittenWhole && (a.isWrittenWhole || a.quantity.sign() === 0);
+    return new QuantityValue(a.quantity[operation](b.quantity), isWhole);
+  };
+}
+
+const [sum, difference] = [combined("add"), combined("subtract")];
 
 export class SemverValue extends CelObject {
   readonly type = semverType;
@@ -82,6 +89,12 @@ function comparePreRelease(a: string, b: string): number {
   return a < b ? -1 : 1;
 }
 
+function unsigned(digits: string): bigint {
+  const problem = digits === "" ? "invalid syntax" : BigInt(digits) >= 2n ** 64n && "value out of range";
+  if (problem) throw new CelError(`strconv.ParseUint: parsing "${digits}": ${problem}`);
+  return BigInt(digits);
+}
+
 const numberNames = ["Major", "Minor", "Patch"] as const;
 
 function parseVersion(text: string): SemverValue {
@@ -95,21 +108,21 @@ function parseVersion(text: string): SemverValue {
   const patch = dash < 0 ? body : body.slice(0, dash);
   const numbers = [major, minor, patch].map((part, i) => {
     const name = numberNames[i];
-    if (!isNumeric(part)) throw new CelError(`Invalid character(s) found in ${name?.toLowerCase()} number ${JSON.stringify(part)}`);
-    if (part.length > 1 && part.startsWith("0"))
-      throw new CelError(`${name} number must not contain leading zeroes ${JSON.stringify(part)}`);
-    return BigInt(part);
+    if (/\D/.test(part)) throw new CelError(`Invalid character(s) found in ${name?.toLowerCase()} number ${quote(part)}`);
+    if (part.length > 1 && part.startsWith("0")) throw new CelError(`${name} number must not contain leading zeroes ${quote(part)}`);
+    return unsigned(part);
   });
   const preRelease = dash < 0 ? [] : body.slice(dash + 1).split(".");
   for (const part of preRelease) {
     if (part === "") throw new CelError("Prerelease is empty");
-    if (!/^[0-9A-Za-z-]+$/.test(part)) throw new CelError(`Invalid character(s) found in prerelease ${JSON.stringify(part)}`);
+    if (!/^[0-9A-Za-z-]+$/.test(part)) throw new CelError(`Invalid character(s) found in prerelease ${quote(part)}`);
     if (isNumeric(part) && part.length > 1 && part.startsWith("0"))
-      throw new CelError(`Numeric PreRelease version must not contain leading zeroes ${JSON.stringify(part)}`);
+      throw new CelError(`Numeric PreRelease version must not contain leading zeroes ${quote(part)}`);
+    if (isNumeric(part)) unsigned(part);
   }
   for (const part of build.length === 0 ? [] : build.join("+").split(".")) {
     if (part === "") throw new CelError("Build meta data is empty");
-    if (!/^[0-9A-Za-z-]+$/.test(part)) throw new CelError(`Invalid character(s) found in build meta data ${JSON.stringify(part)}`);
+    if (!/^[0-9A-Za-z-]+$/.test(part)) throw new CelError(`Invalid character(s) found in build meta data ${quote(part)}`);
   }
   return new SemverValue(numbers as [bigint, bigint, bigint], preRelease);
 }
@@ -163,7 +176,7 @@ export const quantityFunctions: readonly Overload[] = [
   ),
   member("isLessThan", "semver_is_less_than", "Semver, Semver -> bool", (a: SemverValue, b: SemverValue) => compareVersions(a, b) < 0),
   member("compareTo", "semver_compare_to", "Semver, Semver -> int", (a: SemverValue, b: SemverValue) => BigInt(compareVersions(a, b))),
-  member("major", "semver_major", "Semver -> int", ({ numbers }: SemverValue) => numbers[0]),
-  member("minor", "semver_minor", "Semver -> int", ({ numbers }: SemverValue) => numbers[1]),
-  member("patch", "semver_patch", "Semver -> int", ({ numbers }: SemverValue) => numbers[2]),
+  member("major", "semver_major", "Semver -> int", ({ numbers }: SemverValue) => BigInt.asIntN(64, numbers[0])),
+  member("minor", "semver_minor", "Semver -> int", ({ numbers }: SemverValue) => BigInt.asIntN(64, numbers[1])),
+  member("patch", "semver_patch", "Semver -> int", ({ numbers }: SemverValue) => BigInt.asIntN(64, numbers[2])),
 ];

@@ -1,5 +1,5 @@
 // One wrong field of an object, in upstream's words. Source: k8s.io/apimachinery pkg/util/validation/field.
-import { formatGoFloat } from "../meta/go-float.js";
+import { formatGoFloat, quote } from "@lenj/base";
 import { stringifyExactJSON } from "../schema/exact-json.js";
 import type { FieldPath } from "./path.js";
 
@@ -34,35 +34,13 @@ export function sparingStored(errors: readonly FieldError[]): FieldError[] {
 export function formatBadValue(value: unknown): string {
   if (value === undefined || value === null) return "null";
   if (typeof value === "string") return quote(value);
-  if (typeof value === "number") return formatGoFloat(value);
+  if (typeof value === "number") return Number.isInteger(value) && Math.abs(value) < 2 ** 63 ? String(value) : formatGoFloat(value);
   // Go's printer keeps JSON safe inside HTML.
   if (typeof value === "object") return stringifyExactJSON(value).replace(/[<>&]/g, (char) => `\\u00${char.charCodeAt(0).toString(16)}`);
   return String(value);
 }
 
-/** A string in double quotes with the escapes of Go's %q. */
-export function quote(text: string): string {
-  // Printable for Go are letters, marks, numbers, punctuation, symbols and the ASCII space.
-  return `"${text.replace(/["\\]|[^\p{L}\p{M}\p{N}\p{P}\p{S}\p{Cs} ]/gu, (character) => escapes[character] ?? escapeCode(character))}"`;
-}
-
-function escapeCode(character: string): string {
-  const code = character.codePointAt(0) ?? 0;
-  const [letter, digits] = code < 0x80 ? ["x", 2] : code < 0x10000 ? ["u", 4] : ["U", 8];
-  return `\\${letter}${code.toString(16).padStart(digits, "0")}`;
-}
-
-const escapes: Readonly<Record<string, string>> = {
-  '"': '\\"',
-  "\\": "\\\\",
-  "\n": "\\n",
-  "\r": "\\r",
-  "\t": "\\t",
-  "\b": "\\b",
-  "\f": "\\f",
-  "\v": "\\v",
-  "\x07": "\\a",
-};
+export { quote };
 
 function build(type: FieldErrorType, path: FieldPath | string, head: string, detail: string): FieldError {
   return { type, field: path.toString(), body: detail === "" ? head : `${head}: ${detail}` };

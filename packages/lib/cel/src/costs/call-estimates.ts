@@ -116,7 +116,8 @@ const byOverload: Readonly<Record<string, Estimate>> = {
   ),
   list_slice: (call) => {
     const end = literalCount(call.args[1], targetSize(call).max);
-    return allocated(exactly(end - literalCount(call.args[0], 0)), 1);
+    const size = end - literalCount(call.args[0], 0);
+    return allocated(exactly(size < 0 ? most : size), 1);
   },
   lists_range: (call) => allocated(exactly(literalCount(call.args[0], most)), 1),
   list_reverse: (call) => allocated(targetSize(call), 1),

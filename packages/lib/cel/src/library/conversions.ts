@@ -1,9 +1,10 @@
 // size(), type() and the functions that are named like types.
+import { formatGoFloat } from "@lenj/base";
 import { CelError } from "../errors.js";
-import { checkedInt, checkedUInt, doubleToInt, doubleToUInt, formatDouble, isInt64, UInt } from "../numbers.js";
+import { checkedInt, checkedUInt, doubleToInt, doubleToUInt, isInt64, UInt } from "../numbers.js";
 import { global, member, type Overload } from "../overload.js";
 import { type DurationValue, sizeOf, type TimestampValue, TypeValue, typeOf, type Value } from "../values.js";
-import { checkedTime, formatTimestamp, parseDuration, parseTimestamp } from "./time.js";
+import { checkedTime, formatDuration, formatTimestamp, parseDuration, parseTimestamp } from "./time.js";
 
 const size = (value: Value): bigint => BigInt(sizeOf(value));
 const same = (value: Value): Value => value;
@@ -17,13 +18,24 @@ function fromText<T extends Value>(type: string, parse: (text: string) => T | un
   };
 }
 
-const decimal = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?$/;
+const decimal = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i;
+
+/** "0x1.8p1" is 3. */
+function parseHexDouble(text: string): number | undefined {
+  const [, sign, whole, fraction = "", power] = /^([+-]?)0x(?=\.?[\da-f])([\da-f]*)(?:\.([\da-f]*))?p([+-]?\d+)$/i.exec(text) ?? [];
+  if (power === undefined) return undefined;
+  const digits = Number(`0x${whole}${fraction}`) * (sign === "-" ? -1 : 1);
+  const exponent = Number(power) - 4 * fraction.length;
+  // In two steps, because the power of two alone may be out of range.
+  return digits === 0 ? digits : digits * 2 ** Math.floor(exponent / 2) * 2 ** Math.ceil(exponent / 2);
+}
 
 function parseDouble(text: string): number | undefined {
   const special = /^([+-]?)(inf|infinity|nan)$/i.exec(text);
   if (special !== null)
     return special[2]?.toLowerCase() === "nan" ? (special[1] === "" ? Number.NaN : undefined) : special[1] === "-" ? -Infinity : Infinity;
-  const value = decimal.test(text) ? Number(text) : undefined;
+  const plain = text.replace(/^[+-]?0x/i.test(text) ? /(?<=[\da-fx])_(?=[\da-f])/gi : /(?<=\d)_(?=\d)/g, "");
+  const value = decimal.test(plain) ? Number(plain) : parseHexDouble(plain);
   return value !== undefined && Number.isFinite(value) ? value : undefined;
 }
 
@@ -42,18 +54,12 @@ function parseBool(text: string): boolean | undefined {
   return ["0", "f", "F", "false", "FALSE", "False"].includes(text) ? false : undefined;
 }
 
-function decodeUTF8(bytes: Uint8Array): string {
+export function decodeUTF8(bytes: Uint8Array): string {
   try {
     return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
   } catch {
     throw new CelError("invalid UTF-8 in bytes, cannot convert to string");
   }
-}
-
-function formatSecondsOf({ nanoseconds }: DurationValue): string {
-  const seconds = Number(nanoseconds) / 1e9;
-  const text = Math.abs(seconds) < 1e-6 && seconds !== 0 ? seconds.toFixed(9).replace(/0+$/, "") : String(seconds);
-  return `${text}s`;
 }
 
 export const conversions: readonly Overload[] = [
@@ -85,8 +91,8 @@ export const conversions: readonly Overload[] = [
   global("string", "string_to_string", "string -> string", same),
   global("string", "bool_to_string", "bool -> string", String),
   global("string", "bytes_to_string", "bytes -> string", decodeUTF8),
-  global("string", "double_to_string", "double -> string", formatDouble),
-  global("string", "duration_to_string", "duration -> string", formatSecondsOf),
+  global("string", "double_to_string", "double -> string", formatGoFloat),
+  global("string", "duration_to_string", "duration -> string", formatDuration),
   global("string", "int64_to_string", "int -> string", String),
   global("string", "timestamp_to_string", "timestamp -> string", formatTimestamp),
   global("string", "uint64_to_string", "uint -> string", ({ value }: UInt) => String(value)),

@@ -1,11 +1,15 @@
 // "%s is %.2f".format([…])
-import { CelError } from "../errors.js";
-import { formatDouble, UInt } from "../numbers.js";
+import { formatFixed, formatGoFloat, quote } from "@lenj/base";
+import { CelError, succeeds } from "../errors.js";
+import { isInt64, UInt } from "../numbers.js";
 import type { CelType } from "../types.js";
-import { DurationValue, ListValue, MapValue, TimestampValue, TypeValue, typeOf, type Value } from "../values.js";
-import { formatTimestamp } from "./time.js";
+import { compareTexts, DurationValue, ListValue, MapValue, TimestampValue, TypeValue, typeOf, type Value } from "../values.js";
+import { decodeUTF8 } from "./conversions.js";
+import { formatDuration, formatTimestamp } from "./time.js";
 
 const precisionDefault = 6;
+/** No double has more digits. The cost of a call does not count them. */
+const precisionMax = 1_074;
 
 export function formatText(template: string, args: readonly Value[]): string {
   return fillTemplate(template, args.length, (clause, index, precision) => {
@@ -29,13 +33,15 @@ export function fillTemplate(
     if (text === "%") throw new CelError("unexpected end of string");
     const unread = "could not parse formatting clause: ";
     if (letter === "") throw new CelError(`${unread}error while parsing precision: could not find end of precision specifier`);
-    if (precision === ".")
+    const digits = precision?.slice(1) ?? String(precisionDefault);
+    const problem = digits === "" ? "invalid syntax" : !isInt64(BigInt(digits)) && "value out of range";
+    if (problem)
       throw new CelError(
-        `${unread}error while parsing precision: error while converting precision to integer: strconv.Atoi: parsing "": invalid syntax`,
+        `${unread}error while parsing precision: error while converting precision to integer: strconv.Atoi: parsing "${digits}": ${problem}`,
       );
     const clause = clauses[letter];
     if (clause === undefined) throw new CelError(`${unread}unrecognized formatting clause "${letter}"`);
-    return fill(clause, index, precision === undefined ? precisionDefault : Number(precision.slice(1)));
+    return fill(clause, index, Math.min(Number(digits), precisionMax));
   });
 }
 
@@ -46,8 +52,8 @@ export interface Clause {
   readonly apply: (value: Value, precision: number) => string;
 }
 
-export const refuse = ({ rule }: Clause, type: CelType): CelError =>
-  new CelError(`error during formatting: ${rule}, was given ${type.name}`);
+const failure = (why: string): CelError => new CelError(`error during formatting: ${why}`);
+export const refuse = ({ rule }: Clause, type: CelType): CelError => failure(`${rule}, was given ${type.name}`);
 
 const hexRule: Pick<Clause, "kinds" | "rule"> = {
   kinds: ["int", "uint", "string", "bytes"],
@@ -67,18 +73,19 @@ const clauses: Readonly<Record<string, Clause>> = {
     apply(value, precision) {
       const number = doubleOf(value, this);
       if (!Number.isFinite(number)) return special(number);
-      return number.toLocaleString("en-US", { minimumFractionDigits: precision, maximumFractionDigits: precision, useGrouping: true });
+      return formatFixed(number || 0, precision).replace(/\d+/, (whole) => whole.replace(/\B(?=(\d{3})+$)/g, ","));
     },
   },
   e: {
     kinds: ["double", "string"],
     rule: "scientific clause can only be used on doubles",
-    apply(value, precision) {
+    // Kubernetes takes the precision for a width.
+    apply(value, width) {
       const number = doubleOf(value, this);
-      if (!Number.isFinite(number)) return special(number);
-      const [digits = "", exponent = "0"] = number.toExponential(precision).split("e");
+      if (!Number.isFinite(number)) return special(number).padStart(width);
+      const [digits = "", exponent = "0"] = number.toExponential(precisionDefault).split("e");
       const superscript = [...exponent.replace(/^([+-])(\d)$/, "$10$2").replace("+", "")].map((char) => superscripts[char]).join("");
-      return `${digits}×10${superscript}`;
+      return `${digits}×10${superscript}`.padStart(width);
     },
   },
   b: {
@@ -112,26 +119,31 @@ function hexOf(value: Value): string {
 
 function textOf(value: Value): string {
   if (value === null) return "null";
-  if (typeof value === "number") return formatDouble(value);
+  if (typeof value === "number") return formatGoFloat(value);
   if (typeof value !== "object") return String(value);
   if (value instanceof UInt) return String(value.value);
-  if (value instanceof Uint8Array) return new TextDecoder().decode(value);
+  if (value instanceof Uint8Array) {
+    if (succeeds(() => decodeUTF8(value))) return decodeUTF8(value);
+    throw failure('could not convert argument "invalid UTF-8 in bytes, cannot convert to string" to string');
+  }
   if (value instanceof TimestampValue) return formatTimestamp(value);
-  if (value instanceof DurationValue) return `${Number(value.nanoseconds) / 1e9}s`;
+  if (value instanceof DurationValue) return formatDuration(value);
   if (value instanceof TypeValue) return value.of.name;
   if (value instanceof ListValue) return `[${[...value].map(literalOf).join(", ")}]`;
-  if (value instanceof MapValue) {
-    const entries = [...value.keys()].map((key) => `${literalOf(key)}:${literalOf(value.get(key) as Value)}`);
-    return `{${entries.sort().join(", ")}}`;
-  }
-  throw refuse(clauses["s"] as Clause, typeOf(value));
+  if (!(value instanceof MapValue)) throw failure(`no formatting function for ${typeOf(value).name}`);
+  const entries = [...value.keys()].map((key) => {
+    if (typeof key === "number") throw failure("no formatting function for map key of type double");
+    return [literalOf(key), literalOf(value.get(key) as Value)] as const;
+  });
+  entries.sort(([a], [b]) => compareTexts(a, b));
+  return `{${entries.map((entry) => entry.join(":")).join(", ")}}`;
 }
 
 /** Kubernetes has version 2 of the strings extension, which shows the members of lists and maps as CEL literals. */
 function literalOf(value: Value): string {
-  if (typeof value === "number") return Number.isFinite(value) ? value.toFixed(precisionDefault) : `"${formatDouble(value)}"`;
+  if (typeof value === "number") return Number.isFinite(value) ? formatFixed(value, precisionDefault) : `"${formatGoFloat(value)}"`;
   const text = textOf(value);
-  if (typeof value === "string" || value instanceof Uint8Array) return `${typeof value === "string" ? "" : "b"}${JSON.stringify(text)}`;
+  if (typeof value === "string" || value instanceof Uint8Array) return `${typeof value === "string" ? "" : "b"}${quote(text)}`;
   if (value instanceof TimestampValue) return `timestamp("${text}")`;
   return value instanceof DurationValue ? `duration("${text}")` : text;
 }

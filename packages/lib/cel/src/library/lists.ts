@@ -1,11 +1,12 @@
 // Functions of lists and sets.
-import { CelError, noSuchOverload } from "../errors.js";
+import { CelError, noSuchOverload, succeeds } from "../errors.js";
 import { UInt } from "../numbers.js";
 import { global, member, type Overload } from "../overload.js";
 import {
   ArrayList,
   compareValues,
   DurationValue,
+  describeValue,
   isComparable,
   isEqual,
   ListValue,
@@ -20,8 +21,16 @@ import { add } from "./operators.js";
 const comparable = ["int", "uint", "double", "bool", "duration", "timestamp", "string", "bytes"] as const;
 const zeros: Readonly<Record<string, Value>> = { int: 0n, uint: new UInt(0n), double: 0, duration: new DurationValue(0n) };
 
+/** A pair that has no order, as with NaN or mixed types, counts as equal. */
+function order(a: Value, b: Value): number {
+  if (!isComparable(a) || !isComparable(b)) throw noSuchOverload();
+  let result = 0;
+  succeeds(() => (result = compareValues(a, b)));
+  return result;
+}
+
 function isSorted(list: ListValue): boolean {
-  for (let i = 1; i < list.size; i++) if (compareValues(list.at(i - 1), list.at(i)) > 0) return false;
+  for (let i = 1; i < list.size; i++) if (order(list.at(i - 1), list.at(i)) > 0) return false;
   return true;
 }
 
@@ -29,7 +38,7 @@ function extreme(name: "max" | "min"): (list: ListValue) => Value {
   const sign = name === "max" ? 1 : -1;
   return (list) => {
     if (list.size === 0) throw new CelError(`${name} called on empty list`);
-    return [...list].reduce((best, value) => (compareValues(value, best) * sign > 0 ? value : best));
+    return [...list].reduce((best, value) => (order(value, best) * sign > 0 ? value : best));
   };
 }
 
@@ -63,7 +72,7 @@ function sortBy(list: ListValue, keys: ListValue): ListValue {
   const first = sorted[0]?.key as Value;
   if (!isComparable(first)) throw new CelError("list elements must be comparable");
   if (sorted.some(({ key }) => typeOf(key) !== typeOf(first))) throw new CelError("list elements must have the same type");
-  return new ArrayList(sorted.sort((a, b) => compareValues(a.key, b.key)).map(({ item }) => item));
+  return new ArrayList(sorted.sort((a, b) => order(a.key, b.key)).map(({ item }) => item));
 }
 
 function distinct(list: ListValue): ListValue {
@@ -93,7 +102,7 @@ function lastIndexOf(list: ListValue, item: Value): bigint {
 
 function insert(map: MapValue, key: Value, value: Value): MapValue {
   const target = map instanceof LiteralMap ? map : new LiteralMap();
-  if (!target.add(key, value)) throw new CelError(`insert failed: key ${String(key)} already exists`);
+  if (!target.add(key, value)) throw new CelError(`insert failed: key ${describeValue(key)} already exists`);
   return target;
 }
 

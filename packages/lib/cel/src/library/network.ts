@@ -1,11 +1,11 @@
 // IP addresses, ranges of them, and URLs.
 
-import { formatIP, type IPAddress, parseZonedIP } from "@lenj/base";
+import { formatIP, type IPAddress, parseZonedIP, quote } from "@lenj/base";
 import { CelError, noSuchOverload, succeeds } from "../errors.js";
 import { global, member, type Overload } from "../overload.js";
 import { cidrType, ipType, urlType } from "../types.js";
 import { ArrayList, CelObject, LiteralMap, type MapValue, type Value } from "../values.js";
-import { parseRequestURL, type RequestURL } from "./request-url.js";
+import { parseRequestURL, parseURL, type RequestURL } from "./request-url.js";
 
 const formatAddress = ({ value, family }: IPAddress): string => formatIP(value, family);
 const isMappedIPv4 = ({ bits, value }: IPAddress): boolean => bits === 128 && value >> 32n === 0xffffn;
@@ -60,17 +60,17 @@ function ipOf(text: string): IPValue {
   try {
     address = parseZonedIP(text);
   } catch (error) {
-    throw new CelError(`IP Address ${JSON.stringify(text)} parse error during conversion from string: ${(error as Error).message}`);
+    throw new CelError(`IP Address ${quote(text)} parse error during conversion from string: ${(error as Error).message}`);
   }
-  if (address.zone !== "") throw new CelError(`IP address ${JSON.stringify(text)} with zone value is not allowed`);
-  if (isMappedIPv4(address)) throw new CelError(`IPv4-mapped IPv6 address ${JSON.stringify(text)} is not allowed`);
+  if (address.zone !== "") throw new CelError(`IP address ${quote(text)} with zone value is not allowed`);
+  if (isMappedIPv4(address)) throw new CelError(`IPv4-mapped IPv6 address ${quote(text)} is not allowed`);
   return new IPValue(address);
 }
 
 function cidrOf(text: string): CIDRValue {
   const head = "network address parse error during conversion from string: ";
   const fail = (why: string): never => {
-    throw new CelError(`${head}${head}netip.ParsePrefix(${JSON.stringify(text)}): ${why}`);
+    throw new CelError(`${head}${head}netip.ParsePrefix(${quote(text)}): ${why}`);
   };
   const slash = text.lastIndexOf("/");
   if (slash < 0) fail("no '/'");
@@ -82,14 +82,14 @@ function cidrOf(text: string): CIDRValue {
   }
   if (address.zone !== "") fail("IPv6 zones cannot be present in a prefix");
   const length = text.slice(slash + 1);
-  if (!/^(0|[1-9]\d*)$/.test(length)) fail(`bad bits after slash: ${JSON.stringify(length)}`);
+  if (!/^(0|[1-9]\d*)$/.test(length)) fail(`bad bits after slash: ${quote(length)}`);
   if (Number(length) > address.bits) fail("prefix length out of range");
-  if (isMappedIPv4(address)) throw new CelError(`${head}IPv4-mapped IPv6 address ${JSON.stringify(text)} is not allowed`);
+  if (isMappedIPv4(address)) throw new CelError(`${head}IPv4-mapped IPv6 address ${quote(text)} is not allowed`);
   return new CIDRValue(address, Number(length));
 }
 
 function urlOf(text: string): URLValue {
-  const url = parseRequestURL(text);
+  const url = parseURL(text);
   if (typeof url === "string") throw new CelError(`URL parse error during conversion from string: ${url}`);
   return new URLValue(url);
 }

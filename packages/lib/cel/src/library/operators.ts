@@ -89,7 +89,7 @@ export const operators: readonly Overload[] = [
 /** The operators that work on any pair of values that has them, so that mixed overloads need no search. */
 export const binaryOperators: Readonly<Record<string, (a: Value, b: Value) => Value>> = {
   "_==_": equals,
-  "_!=_": (a, b) => !equals(a, b),
+  "_!=_": (a, b) => !isEqual(a, b),
   "_+_": add,
   "_-_": subtract,
   "_*_": multiply,
@@ -99,10 +99,11 @@ export const binaryOperators: Readonly<Record<string, (a: Value, b: Value) => Va
   ...Object.fromEntries(comparisons().map(({ name, apply }) => [name, apply as (a: Value, b: Value) => Value])),
 };
 
-/** Addresses, quantities and their like refuse to be compared with anything else when they stand first. */
+/** Addresses, quantities and their like refuse to be compared with anything else but null when they stand first. */
 function equals(a: Value, b: Value): boolean {
   const isStrict = a instanceof CelObject && (a.type.kind === "opaque" || a.type.kind === "struct");
-  if (isStrict && !(a instanceof MapValue || a instanceof OptionalValue) && typeOf(b).name !== a.type.name) throw noSuchOverload();
+  if (isStrict && b !== null && !(a instanceof MapValue || a instanceof OptionalValue) && typeOf(b).name !== a.type.name)
+    throw noSuchOverload();
   return isEqual(a, b);
 }
 
@@ -162,11 +163,13 @@ function modulo(a: Value, b: Value): Value {
   if (!isUnsigned && !(typeof a === "bigint" && typeof b === "bigint")) throw lacks("_%_", a, "bigint", "uint");
   const [over, under] = isUnsigned ? [a.value, b.value] : [a as bigint, b as bigint];
   if (under === 0n) throw new CelError("modulus by zero");
+  // The remainder overflows where the quotient does.
+  if (under === -1n) checkedInt(-over);
   return isUnsigned ? checkedUInt(over % under) : checkedInt(over % under);
 }
 
 function contains(value: Value, container: Value): boolean {
   if (container instanceof ListValue) return container.contains(value);
-  if (container instanceof MapValue) return container.get(value) !== undefined;
+  if (container instanceof MapValue) return container.has(value);
   throw noSuchOverload();
 }

@@ -9,7 +9,6 @@ function isZeroValue(value: Value): boolean {
   if (value instanceof DurationValue) return value.nanoseconds === 0n;
   if (value instanceof TimestampValue) return value.nanoseconds === -62_135_596_800_000_000_000n;
   if (value instanceof ListValue || value instanceof MapValue) return value.size === 0;
-  if (value instanceof OptionalValue) return value.value === undefined;
   return value instanceof Uint8Array ? value.length === 0 : !value;
 }
 

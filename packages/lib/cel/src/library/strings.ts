@@ -1,5 +1,6 @@
 // Functions of texts. Positions count characters.
 
+import { trimSpace } from "@lenj/base";
 import { CelError } from "../errors.js";
 import { global, member, type Overload } from "../overload.js";
 import { compilePattern } from "../pattern.js";
@@ -105,13 +106,14 @@ function compiled(pattern: string, head: string): ReturnType<typeof compilePatte
 function findAll(text: string, pattern: string, limit = -1n): ListValue {
   const matcher = compiled(pattern, "Illegal regex: ").matcher(text);
   const found: string[] = [];
-  while ((limit < 0n || found.length < limit) && matcher.find()) found.push(matcher.group() ?? "");
+  let end = -1;
+  while ((limit < 0n || found.length < limit) && matcher.find()) {
+    // Go skips an empty match that touches the previous match.
+    if (matcher.end() > end) found.push(matcher.group() ?? "");
+    end = matcher.end();
+  }
   return textList(found);
 }
-
-/** Go's idea of white space. */
-const edgeSpace =
-  /^[\t\n\v\f\r \x85\xa0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000]+|[\t\n\v\f\r \x85\xa0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000]+$/g;
 
 export const textFunctions: readonly Overload[] = [
   member("contains", "contains_string", "string, string -> bool", (text: string, part: string) => text.includes(part)),
@@ -138,7 +140,7 @@ export const textFunctions: readonly Overload[] = [
   member("split", "string_split_string_int", "string, string, int -> list(string)", split),
   member("substring", "string_substring_int", "string, int -> string", substring),
   member("substring", "string_substring_int_int", "string, int, int -> string", substring),
-  member("trim", "string_trim", "string -> string", (text: string) => text.replace(edgeSpace, "")),
+  member("trim", "string_trim", "string -> string", trimSpace),
   member("format", "string_format", "string, list(dyn) -> string", (text: string, args: ListValue) => formatText(text, [...args])),
   global(
     "strings.quote",

@@ -1,6 +1,7 @@
 // Durations and timestamps, and their parts in a time zone.
-import { attempt, parseDurationNs } from "@lenj/base";
+import { attempt, formatFixed, getOrInsert, isTZDatabaseName, parseDurationNs, quote } from "@lenj/base";
 import { CelError } from "../errors.js";
+import { isInt64 } from "../numbers.js";
 import { member, type Overload } from "../overload.js";
 import { DurationValue, TimestampValue } from "../values.js";
 
@@ -16,6 +17,14 @@ export function checkedTime(nanoseconds: bigint, zoneMinutes = 0): TimestampValu
 
 export function parseDuration(text: string): DurationValue | undefined {
   return attempt(() => new DurationValue(parseDurationNs(text)));
+}
+
+/** Go adds the whole units and the rest as doubles, which can round up. */
+const inUnits = (nanoseconds: bigint, unit: bigint): number => Number(nanoseconds / unit) + Number(nanoseconds % unit) / Number(unit);
+
+export function formatDuration({ nanoseconds }: DurationValue): string {
+  const seconds = inUnits(nanoseconds, second);
+  return `${String(seconds).includes("e") ? formatFixed(seconds, 9).replace(/0+$/, "") : seconds}s`;
 }
 
 /** For each unit of the OpenAPI format `duration`, its names and its nanoseconds. */
@@ -43,10 +52,15 @@ export function parseSchemaDuration(text: string): DurationValue | undefined {
   return parseDuration(text) ?? new DurationValue(BigInt.asIntN(64, total));
 }
 
-const rfc3339 = /^(\d{4})-(\d\d)-(\d\d)T(\d\d):(\d\d):(\d\d)(?:[.,](\d+))?(Z|[+-]\d\d:\d\d)$/;
+const rfc3339 = /^(\d{4})-(\d\d)-(\d\d)T(\d\d?):(\d\d):(\d\d)(?:[.,](\d+))?(Z|[+-]\d\d:\d\d)$/;
 
 /** Undefined for texts that are no time; times out of range throw. */
 export function parseTimestamp(text: string): TimestampValue | undefined {
+  const time = parseTime(text);
+  return time && checkedTime(time.nanoseconds, time.zoneMinutes);
+}
+
+export function parseTime(text: string): TimestampValue | undefined {
   const match = rfc3339.exec(text);
   if (match === null) return undefined;
   const [year, month, day, hour, minute, seconds] = match.slice(1, 7).map(Number) as [number, number, number, number, number, number];
@@ -55,10 +69,10 @@ export function parseTimestamp(text: string): TimestampValue | undefined {
   if (month < 1 || month > 12 || day < 1 || date.getUTCDate() !== day || hour > 23 || minute > 59 || seconds > 59) return undefined;
   const zone = match[8] as string;
   const [zoneHours, zoneMinutes] = zone === "Z" ? [0, 0] : [Number(zone.slice(1, 3)), Number(zone.slice(4))];
-  if (zoneHours > 24 || zoneMinutes >= 60) return undefined;
+  if (zoneHours > 24 || zoneMinutes > 60) return undefined;
   const offset = (zone.startsWith("-") ? -1 : 1) * (zoneHours * 60 + zoneMinutes);
   const unix = date.getTime() / 1000 + hour * 3600 + (minute - offset) * 60 + seconds;
-  return checkedTime(BigInt(unix) * second + BigInt((match[7] ?? "").slice(0, 9).padEnd(9, "0")), offset);
+  return new TimestampValue(BigInt(unix) * second + BigInt((match[7] ?? "").slice(0, 9).padEnd(9, "0")), offset);
 }
 
 export function formatTimestamp({ nanoseconds, zoneMinutes }: TimestampValue): string {
@@ -101,7 +115,11 @@ export const timeFunctions: readonly Overload[] = [
     member(name, id, "timestamp -> int", (time: TimestampValue) => BigInt(part(dateIn(time, "UTC")))),
     member(name, `${id}_with_tz`, "timestamp, string -> int", (time: TimestampValue, zone: string) => BigInt(part(dateIn(time, zone)))),
   ]),
-  ...units.map(([name, id, size]) => member(name, id, "duration -> int", ({ nanoseconds }: DurationValue) => nanoseconds / size)),
+  ...units.map(([name, id, size]) =>
+    member(name, id, "duration -> int", ({ nanoseconds }: DurationValue) =>
+      name === "getMilliseconds" ? nanoseconds / size : BigInt(Math.trunc(inUnits(nanoseconds, size))),
+    ),
+  ),
 ];
 
 function dayOfYear(date: Date): number {
@@ -114,26 +132,30 @@ function dayOfYear(date: Date): number {
 function dateIn({ nanoseconds }: TimestampValue, zone: string): Date {
   const fraction = ((nanoseconds % 1_000_000n) + 1_000_000n) % 1_000_000n;
   const unixMs = Number((nanoseconds - fraction) / 1_000_000n);
-  return new Date(unixMs + zoneOffsetMinutes(zone, unixMs) * 60_000);
+  return new Date(unixMs + zoneOffsetSeconds(zone, unixMs) * 1000);
 }
 
-function zoneOffsetMinutes(zone: string, unixMs: number): number {
-  if (zone === "UTC" || zone === "") return 0;
+function integerOf(text: string): bigint {
+  const problem = /^[+-]?\d+$/.test(text) ? !isInt64(BigInt(text)) && "value out of range" : "invalid syntax";
+  if (problem) throw new CelError(`strconv.Atoi: parsing ${quote(text)}: ${problem}`);
+  return BigInt(text);
+}
+
+const zoneFormats = new Map<string, Intl.DateTimeFormat>();
+
+/** The local zone of an API server is UTC. */
+function zoneOffsetSeconds(zone: string, unixMs: number): number {
+  if (["UTC", "", "Local"].includes(zone)) return 0;
   const colon = zone.indexOf(":");
   if (colon >= 0) {
-    const [hours, minutes] = [zone.slice(0, colon), zone.slice(colon + 1)];
-    for (const text of [hours, minutes])
-      if (!/^[+-]?\d+$/.test(text)) throw new CelError(`strconv.Atoi: parsing ${JSON.stringify(text)}: invalid syntax`);
-    return Number(hours) * 60 + (zone.startsWith("-") ? -1 : 1) * Number(minutes);
+    const minutes = integerOf(zone.slice(0, colon)) * 60n + (zone.startsWith("-") ? -1n : 1n) * integerOf(zone.slice(colon + 1));
+    return Number(BigInt.asIntN(64, minutes * 60n * second) / second);
   }
   if (/^[/\\]|\.\./.test(zone)) throw new CelError("time: invalid location name");
-  let text: string;
-  try {
-    const format = new Intl.DateTimeFormat("en-US", { timeZone: zone, timeZoneName: "longOffset" });
-    text = format.formatToParts(unixMs).find(({ type }) => type === "timeZoneName")?.value ?? "GMT";
-  } catch {
-    throw new CelError(`unknown time zone ${zone}`);
-  }
-  const match = /([+-])(\d\d):(\d\d)/.exec(text);
-  return match === null ? 0 : (match[1] === "-" ? -1 : 1) * (Number(match[2]) * 60 + Number(match[3]));
+  const format = getOrInsert(zoneFormats, zone, () => {
+    if (!isTZDatabaseName(zone)) throw new CelError(`unknown time zone ${zone}`);
+    return new Intl.DateTimeFormat("en-US", { timeZone: zone, timeZoneName: "longOffset" });
+  });
+  const [, sign, hours = 0, minutes = 0, seconds = 0] = /([+-])(\d\d):(\d\d)(?::(\d\d))?/.exec(format.format(unixMs)) ?? [];
+  return (sign === "-" ? -1 : 1) * (Number(hours) * 3600 + Number(minutes) * 60 + Number(seconds));
 }

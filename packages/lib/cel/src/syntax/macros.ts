@@ -53,6 +53,11 @@ const receiverMacros: Readonly<Record<string, Macro>> = {
   "optMap/2": (build, node) => optionalMap(build, node, (body) => build.call("optional.of", [body])),
   "optFlatMap/2": (build, node) => optionalMap(build, node, (body) => body),
   "sortBy/2": (build, node) => {
+    if (["literal", "map", "struct"].includes(node.target.kind))
+      throw new MacroError(
+        node.target.offset,
+        "sortBy can only be applied to a list, identifier, comprehension, call or select expression",
+      );
     const input = "@__sortBy_input__";
     const keys = collect(build, { ...node, target: build.ident(input) }, { transform: node.args[1] as Expr });
     return build.bind(input, node.target, build.call("@sortByAssociatedKeys", [keys], build.ident(input)));
@@ -61,7 +66,7 @@ const receiverMacros: Readonly<Record<string, Macro>> = {
 
 function quantifier(kind: "all" | "exists" | "one", variables: 1 | 2): Macro {
   return (build, node) => {
-    const names = variableNames(node, variables, "argument must be a simple name");
+    const names = variableNames(node, variables);
     const predicate = node.args[variables] as Expr;
     const accu = build.ident(accumulator);
     const loop = { range: node.target, ...names, result: accu as Expr };
@@ -87,7 +92,7 @@ interface Parts {
 }
 
 function collect(build: Builder, node: Call & { target: Expr }, { filter, transform }: Parts, variables: 1 | 2 = 1): Expr {
-  const names = variableNames(node, variables, "argument is not an identifier");
+  const names = variableNames(node, variables, variables === 1 ? "argument is not an identifier" : undefined);
   const accu = build.ident(accumulator);
   const added = build.call("_+_", [accu, build.list([transform])]);
   const step = filter === undefined ? added : build.call("_?_:_", [filter, added, accu]);
@@ -95,7 +100,7 @@ function collect(build: Builder, node: Call & { target: Expr }, { filter, transf
 }
 
 function insert(build: Builder, node: Call & { target: Expr }, { filter, transform, isEntry = false }: Parts): Expr {
-  const names = variableNames(node, 2, "argument is not an identifier");
+  const names = variableNames(node, 2);
   const accu = build.ident(accumulator);
   const added = build.call("cel.@mapInsert", isEntry ? [accu, transform] : [accu, build.ident(names.variable), transform]);
   const step = filter === undefined ? added : build.call("_?_:_", [filter, added, accu]);
@@ -111,7 +116,11 @@ function optionalMap(build: Builder, node: Call & { target: Expr }, wrap: (body:
   return build.call("_?_:_", [hasValue, wrap(build.bind(variable.name, value, body)), build.call("optional.none", [])]);
 }
 
-function variableNames(node: Call, count: 1 | 2, message: string): { variable: string; variable2: string | undefined } {
+function variableNames(
+  node: Call,
+  count: 1 | 2,
+  message = "argument must be a simple name",
+): { variable: string; variable2: string | undefined } {
   const names = node.args.slice(0, count).map((arg) => {
     if (arg.kind !== "ident") throw new MacroError(arg.offset, message);
     if (arg.name === "__result__") throw new MacroError(arg.offset, "iteration variable overwrites accumulator variable");

@@ -104,8 +104,8 @@ class Parser {
     if (found !== undefined) return found;
     const token = this.#peek();
     const after = this.tokens[this.#at + 1];
-    if (alternatives === undefined && after?.kind === "operator" && after.text === text) {
-      this.mistakes.push(this.#stop(token, `extraneous input '${token.text}' expecting '${text}'`).mistake);
+    if (after?.kind === "operator" && after.text === text) {
+      this.mistakes.push(this.#stop(token, `extraneous input '${token.text}' expecting ${alternatives ?? `'${text}'`}`).mistake);
       this.#at++;
       return this.#next();
     }

@@ -1,7 +1,7 @@
 // Refuses webhook configurations and policies whose expressions do not compile, when they are written: later, they would refuse everything.
 // Source: pkg/apis/admissionregistration/validation.
 import { type FieldError, FieldPath, invalid, semanticEqual } from "@lenj/apimachinery";
-import { type CelType, type Environment, formatType } from "@lenj/apimachinery/cel";
+import { type CelType, type Environment, formatType, forNewExpressions } from "@lenj/apimachinery/cel";
 import type { admissionregistrationv1 } from "@lenj/proto/k8s";
 import { type Compiled, compileExpression, conditionEnvironment } from "../expressions/conditions.js";
 import type { AdmissionPlugin } from "../ports.js";
@@ -39,7 +39,10 @@ function mistakesOf(spec: Partial<PolicySpec> = {}): FieldError[] {
   const { variables, environment, messageEnvironment, mutationEnvironment } = declareVariables(spec.variables, hasParams);
   return [
     ...conditionMistakes(at.child("matchConditions"), spec.matchConditions, hasParams),
-    ...variables.flatMap((variable, i) => mistake(at.child("variables").index(i).child("expression"), variable.expression, variable)),
+    ...variables.flatMap((variable, i) => {
+      const compiled = variable.program ? compileExpression(variable.expression, forNewExpressions(environment)) : variable;
+      return mistake(at.child("variables").index(i).child("expression"), variable.expression, compiled);
+    }),
     ...(spec.validations ?? []).flatMap(({ expression, messageExpression }, i) => {
       const path = at.child("validations").index(i);
       return [
@@ -72,7 +75,7 @@ function conditionMistakes(
 /** The type must be exactly one of `results`, so `dyn` is refused. The kind's own validation reports a missing expression. */
 function check(path: FieldPath, source: string | undefined, within: Environment, ...results: string[]): FieldError[] {
   if (!source?.trim()) return [];
-  const compiled = compileExpression(source, within);
+  const compiled = compileExpression(source, forNewExpressions(within));
   const found = compiled.program && nameOf(compiled.program.type);
   if (found === undefined || results.includes(found)) return mistake(path, source, compiled);
   return [

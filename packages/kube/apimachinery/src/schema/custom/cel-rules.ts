@@ -6,6 +6,7 @@
 // R3. All rules of an object share one budget; when it is used up, that is the last error.
 // Source: k8s.io/apiextensions-apiserver pkg/apiserver/schema/cel/{compilation,validation}.go.
 
+import { attempt, quote, trimSpace } from "@lenj/base";
 import {
   CelCompileError,
   CelCostError,
@@ -20,12 +21,14 @@ import {
   optionalType,
   type Program,
   toValue,
+  type Value,
 } from "@lenj/cel";
-import { createEnvironment } from "../../cel/environment.js";
+import { createEnvironment, forNewExpressions } from "../../cel/environment.js";
 import { duplicate, type FieldError, forbidden, formatFieldError, invalid, required } from "../../field/field-error.js";
 import { isJSONObject } from "../../meta/json.js";
 import { celTypeOf } from "./cel-types.js";
 import { type Correlated, findByKeys } from "./correlated.js";
+import { findField } from "./field-path.js";
 import { noPath } from "./outcome.js";
 import { additionalOf, itemsOf, type JSONSchemaProps, type ValidationRule } from "./props.js";
 
@@ -42,27 +45,27 @@ export interface CompiledRule {
 }
 
 /** Compiles what stands at one place of a schema; `type` is that of the values there. */
-export function compileRules(props: JSONSchemaProps, type: CelType): CompiledRule[] {
+export function compileRules(props: JSONSchemaProps, type: CelType, isNew = false): CompiledRule[] {
   const environments = [type, optionalType(type)].map((old) => createEnvironment({ variables: { self: type, oldSelf: old } }));
   return (props["x-kubernetes-validations"] ?? [])
     .filter(({ rule = "" }) => rule.trim() !== "")
     .map((rule) => {
       const environment = environments[rule.optionalOldSelf === true ? 1 : 0] as (typeof environments)[0];
-      const attempt = (source: string, result: string, head: string, wrongType: string): { program?: Program; error?: string } => {
+      const build = (source: string, result: string, wrongType: string): { program?: Program; error?: string } => {
+        const subject = result === "string" ? "messageExpression " : "";
         try {
-          const program = compile(source, environment);
+          const program = compile(source, isNew ? forNewExpressions(environment) : environment);
           return program.type.kind === result ? { program } : { error: wrongType };
         } catch (error) {
-          if (error instanceof CelProgramError) return { error: `program instantiation failed: ${error.message}` };
-          if (error instanceof CelCompileError) return { error: `${head}${error.message}` };
+          if (error instanceof CelProgramError) return { error: `${subject || "program "}instantiation failed: ${error.message}` };
+          if (error instanceof CelCompileError) return { error: `${subject}compilation failed: ${error.message}` };
           throw error;
         }
       };
-      const { program, error } = attempt(rule.rule ?? "", "bool", "compilation failed: ", "cel expression must evaluate to a bool");
+      const { program, error } = build(rule.rule ?? "", "bool", "cel expression must evaluate to a bool");
       if (program === undefined) return { rule, error: error ?? "" };
       if (!rule.messageExpression) return { rule, program };
-      const head = "messageExpression compilation failed: ";
-      const message = attempt(rule.messageExpression, "string", head, "messageExpression must evaluate to a string");
+      const message = build(rule.messageExpression, "string", "messageExpression must evaluate to a string");
       return { rule, program, ...(message.program && { message: message.program }), ...(message.error && { messageError: message.error }) };
     });
 }
@@ -115,10 +118,10 @@ export interface RuleFindings {
   readonly warnings: string[];
 }
 
-/** `before` follows the object's old state; absent for new objects. */
-export function runRules(root: RuleNode, object: unknown, before?: Correlated): RuleFindings {
+/** `old` is absent for new objects. With `tracked`, what is unchanged gets warnings only. */
+export function runRules(root: RuleNode, value: unknown, start: Partial<Pick<Place, "old" | "path" | "tracked">> = {}): RuleFindings {
   const run = new RuleRun();
-  run.visit(root, { value: object, old: before?.old, path: "", tracked: before, parent: undefined });
+  run.visit(root, { value, old: undefined, path: "", tracked: undefined, parent: undefined, ...start });
   return run;
 }
 
@@ -179,33 +182,28 @@ class RuleRun implements RuleFindings {
       wrong("validation failed due to running out of cost budget, no further validation rules will be run");
       return false;
     }
-    const self = valueOrError(place.value, node.type);
+    const self = valueOrError(place.value, node);
     const hasOld = place.old !== undefined && place.old !== null;
-    const oldSelf = hasOld ? valueOrError(place.old, node.type) : undefined;
+    const oldSelf = hasOld ? valueOrError(place.old, node) : undefined;
+    // A messageExpression sees oldSelf only where a rule reads it, and never as an optional.
+    const seesOld = hasOld && !(oldSelf instanceof CelError) && node.rules.some(({ program }) => program?.variables.has("oldSelf"));
+    const plain = { ...(!(self instanceof CelError) && { self }), ...(seesOld && { oldSelf }) };
     for (const compiled of node.rules) {
       const { rule, program } = compiled;
       if (program === undefined) {
         wrong(`rule compile error: ${compiled.error}`);
         continue;
       }
-      if (node.props["x-kubernetes-int-or-string"] === true && typeof self !== "string" && typeof self !== "bigint") {
-        wrong(`invalid data, expected XIntOrString value to be either a string or integer evaluating rule: ${rule.rule}`);
-        continue;
-      }
       const isTransition = program.variables.has("oldSelf");
       if (isTransition && !hasOld && rule.optionalOldSelf !== true) continue;
-      const shown = (rule.message || rule.rule || "").trim();
-      const unreadable = [self, isTransition && oldSelf].find((one) => one instanceof CelError);
+      const shown = trimSpace(rule.message || rule.rule || "");
+      const unreadable = [program.variables.has("self") && self, isTransition && oldSelf].find((one) => one instanceof CelError);
       if (unreadable !== undefined) {
         wrong(describeFailure(unreadable, shown));
         continue;
       }
-      const data = {
-        self,
-        ...(rule.optionalOldSelf === true
-          ? { oldSelf: oldSelf === undefined || oldSelf instanceof CelError ? OptionalValue.none : new OptionalValue(oldSelf) }
-          : { oldSelf }),
-      };
+      const data =
+        rule.optionalOldSelf === true ? { ...plain, oldSelf: seesOld ? new OptionalValue(oldSelf as Value) : OptionalValue.none } : plain;
       const { value, error, cost } = program.evaluate(data, callCostMax);
       if (cost > this.#budget) {
         wrong("validation failed due to running out of cost budget, no further validation rules will be run");
@@ -217,21 +215,21 @@ class RuleRun implements RuleFindings {
         return false;
       }
       if (error !== undefined) wrong(describeFailure(error, shown));
-      else if (value !== true && !this.#report(compiled, { ...place, at, data, isTransition, type })) return false;
+      else if (value !== true && !this.#report(compiled, { ...place, at, data: plain, isTransition, type, props: node.props }))
+        return false;
     }
     return true;
   }
 
   #report(
     { rule, message }: CompiledRule,
-    place: Place & { at: string; data: object; isTransition: boolean; type: string; props?: unknown },
+    place: Place & { at: string; data: object; isTransition: boolean; type: string; props: JSONSchemaProps },
   ): boolean {
-    const fallback = rule.message ? rule.message.trim() : `failed rule: ${(rule.rule ?? "").trim()}`;
+    const fallback = rule.message ? trimSpace(rule.message) : `failed rule: ${trimSpace(rule.rule ?? "")}`;
     const { detail, isLast } =
       message === undefined ? { detail: fallback, isLast: false } : this.#message(message, rule, place.data, fallback);
-    const path = rule.fieldPath
-      ? `${place.path}${place.path === "" || rule.fieldPath.startsWith("[") ? "" : "."}${normalPath(rule.fieldPath)}`
-      : place.at;
+    const below = attempt(() => findField(rule.fieldPath ?? "", place.props).path);
+    const path = below ? `${place.path}${place.path === "" ? "" : "."}${below}` : place.at;
     const error = isLast ? invalid(path, place.type, detail) : errorOf(rule, path, { value: place.value, type: place.type, detail });
     const unchanged = (place.tracked ?? place.parent)?.isUnchanged === true;
     if (!place.isTransition && unchanged) this.warnings.push(formatFieldError(error));
@@ -252,11 +250,11 @@ class RuleRun implements RuleFindings {
         isLast: true,
       };
     if (error instanceof CelCostError) {
-      const what = `no further validation rules will be run due to call cost exceeds limit for messageExpression: ${JSON.stringify(messageExpression)}`;
+      const what = `no further validation rules will be run due to call cost exceeds limit for messageExpression: ${quote(messageExpression)}`;
       return { detail: what, isLast: true };
     }
     this.#budget -= cost;
-    const text = typeof value === "string" ? value.trim() : "";
+    const text = typeof value === "string" ? trimSpace(value) : "";
     const isUsable = text !== "" && !text.includes("\n") && new TextEncoder().encode(text).length <= messageBytesMax;
     return { detail: isUsable ? text : fallback, isLast: false };
   }
@@ -266,13 +264,6 @@ function describeFailure(error: CelError, rule: string): string {
   if (!(error instanceof CelOverloadError)) return `${error.message} evaluating rule: ${rule}`;
   return `'${error.message}': call arguments did not match a supported operator, function or macro signature for rule: ${rule}`;
 }
-
-/** ".spec.a" -> "spec.a" */
-const normalPath = (fieldPath: string): string =>
-  fieldPath
-    .replace(/^\./, "")
-    .replace(/\['((?:[^'\\]|\\.)*)'\]/g, ".$1")
-    .replace(/^\./, "");
 
 function errorOf(
   { reason }: ValidationRule,
@@ -294,9 +285,11 @@ function errorOf(
 }
 
 /** Validation of the schema lets some values of a wrong type pass. */
-function valueOrError(...data: Parameters<typeof toValue>): ReturnType<typeof toValue> | CelError {
+function valueOrError(data: unknown, { props, type }: RuleNode): Value | CelError {
   try {
-    return toValue(...data);
+    const value = toValue(data, type);
+    if (props["x-kubernetes-int-or-string"] !== true || typeof value === "string" || typeof value === "bigint") return value;
+    return new CelError("invalid data, expected XIntOrString value to be either a string or integer");
   } catch (error) {
     if (error instanceof CelError) return error;
     throw error;

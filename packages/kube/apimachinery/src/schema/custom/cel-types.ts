@@ -87,7 +87,7 @@ function objectTypeOf(props: JSONSchemaProps, name: string, isRoot: boolean): Ce
     if (type === undefined) continue;
     const escaped = escapeName(key);
     if (escaped !== undefined) fields.set(escaped, type);
-    if (required.has(key) && child.default === undefined) minBytes += key.length + (type.minBytes ?? 0) + 4;
+    if (required.has(key) && child.default === undefined) minBytes += new TextEncoder().encode(key).length + (type.minBytes ?? 0) + 4;
   }
   return { kind: "struct", name, params: [], fields, minBytes, maxElements: 0 };
 }

@@ -143,7 +143,7 @@ class CustomPass {
       if (this.options.repairsMetadata === true) return undefined;
       throw new SchemaError("TYPE_MISMATCH", `${path}: Invalid value: ${formatBadValue(given)}: must be a string`);
     }
-    if (given === null) return undefined;
+    if (given === null) return path === "metadata" ? undefined : {};
     const isRepaired = this.options.repairsMetadata === true;
     if (isRepaired && path !== "metadata" && !isJSONObject(given)) return given;
     const metadata = this.#objectMeta(given, path, at.isDefault);

@@ -6,7 +6,6 @@ import type { FieldPath } from "../../field/path.js";
 import { isJSONObject } from "../../meta/json.js";
 import { compileRuleTree, runRules } from "./cel-rules.js";
 import { celTypeOf } from "./cel-types.js";
-import { Correlated } from "./correlated.js";
 import { validateEmbedded } from "./embedded.js";
 import { additionalOf, itemsOf, type JSONSchemaProps, metaFields, propertyOf } from "./props.js";
 import { createValueValidation } from "./value-rules.js";
@@ -60,19 +59,19 @@ function checkValue(props: JSONSchemaProps, value: unknown, path: FieldPath): Fi
   const rules = type && compileRuleTree(props, type);
   if (rules === undefined) return [];
   // A default must be valid in a new object, and in an update that keeps it.
-  const created = runRules(rules, value).errors;
-  const found = created.length > 0 ? created : runRules(rules, value, new Correlated(value, value, props)).errors;
-  return found.map((error) => ({ ...error, field: error.field === "<nil>" ? at : `${at}.${error.field}` }));
+  const updated = runRules(rules, value, { old: value, path: at }).errors;
+  return updated.length > 0 ? updated : runRules(rules, value, { path: at }).errors;
 }
 
-function hasUnknownFields(value: unknown, props: JSONSchemaProps | undefined): boolean {
-  if (Array.isArray(value)) return value.some((item) => hasUnknownFields(item, itemsOf(props)));
-  if (!isJSONObject(value) || props === undefined) return false;
-  const isEmbedded = props["x-kubernetes-embedded-resource"] === true;
+/** `isKept` for the items of a list that preserves unknown fields. */
+function hasUnknownFields(value: unknown, props: JSONSchemaProps | undefined, isKept = false): boolean {
+  const isOpen = isKept || props?.["x-kubernetes-preserve-unknown-fields"] === true;
+  if (Array.isArray(value)) return value.some((item) => hasUnknownFields(item, itemsOf(props), isOpen));
+  if (!isJSONObject(value)) return false;
   return Object.entries(value).some(([key, child]) => {
-    const schema = propertyOf(props, key) ?? additionalOf(props);
-    if (schema !== undefined) return hasUnknownFields(child, schema);
-    const isOpen = props["x-kubernetes-preserve-unknown-fields"] === true || props.additionalProperties === true;
-    return !isOpen && !(isEmbedded && metaFields.has(key));
+    if (props?.["x-kubernetes-embedded-resource"] === true && metaFields.has(key)) return false;
+    const property = propertyOf(props, key);
+    if (property === undefined && props?.additionalProperties === undefined) return !isOpen;
+    return hasUnknownFields(child, property ?? additionalOf(props));
   });
 }

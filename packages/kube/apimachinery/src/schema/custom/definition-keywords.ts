@@ -1,5 +1,5 @@
 // What a schema of a definition may say at one place. Source: k8s.io/apiextensions-apiserver pkg/apis/apiextensions/validation.
-import { succeeds } from "@lenj/base";
+import { succeeds, trimSpace } from "@lenj/base";
 import { type FieldError, forbidden, invalid, notSupported, required } from "../../field/field-error.js";
 import type { FieldPath } from "../../field/path.js";
 import { isGivenEmpty } from "../../meta/given-empty.js";
@@ -121,16 +121,17 @@ const hasBreak = (text: string): boolean => /[\n\r]/.test(text);
 function checkRuleFields({ rule = "", message = "", ...more }: ValidationRule, props: JSONSchemaProps, path: FieldPath): FieldError[] {
   const { messageExpression = "", reason, fieldPath = "" } = more;
   const errors: FieldError[] = [];
-  if (rule.trim() === "") errors.push(required(path.child("rule"), "rule is not specified"));
-  else if (message !== "" && message.trim() === "") errors.push(invalid(path.child("message"), message, "must be non-empty if specified"));
-  else if (hasBreak(message.trim())) errors.push(invalid(path.child("message"), message, "must not contain line breaks"));
-  else if (hasBreak(rule.trim()) && message === "")
+  if (trimSpace(rule) === "") errors.push(required(path.child("rule"), "rule is not specified"));
+  else if (message !== "" && trimSpace(message) === "")
+    errors.push(invalid(path.child("message"), message, "must be non-empty if specified"));
+  else if (hasBreak(trimSpace(message))) errors.push(invalid(path.child("message"), message, "must not contain line breaks"));
+  else if (hasBreak(trimSpace(rule)) && message === "")
     errors.push(required(path.child("message"), "message must be specified if rule contains line breaks"));
-  if (messageExpression !== "" && messageExpression.trim() === "")
+  if (messageExpression !== "" && trimSpace(messageExpression) === "")
     errors.push(required(path.child("messageExpression"), "messageExpression must be non-empty if specified"));
   if (reason !== undefined && !reasons.includes(reason)) errors.push(notSupported(path.child("reason"), reason, reasons));
   const at = path.child("fieldPath");
-  if (fieldPath !== "" && fieldPath.trim() === "") errors.push(invalid(at, fieldPath, "must be non-empty if specified"));
+  if (fieldPath !== "" && trimSpace(fieldPath) === "") errors.push(invalid(at, fieldPath, "must be non-empty if specified"));
   if (hasBreak(fieldPath)) errors.push(invalid(at, fieldPath, "must not contain line breaks"));
   if (fieldPath !== "" && !isField(fieldPath, props)) errors.push(invalid(at, fieldPath, "must be a valid path"));
   return errors;

@@ -1,4 +1,5 @@
 // The rules of a definition must compile, and may not be able to cost too much.
+import { formatFixed } from "@lenj/base";
 import type { CelType } from "@lenj/cel";
 import { type FieldError, forbidden, internal, invalid } from "../../field/field-error.js";
 import type { FieldPath } from "../../field/path.js";
@@ -40,10 +41,14 @@ export function checkNodeRules(props: JSONSchemaProps, path: FieldPath, context:
     if (cost > ruleCostMax && !isUnchanged) errors.push(forbidden(at, costMessage(what, cost, ruleCostMax)));
     costs.push({ path: at, cost });
   };
-  let compiled = compileRules(props, type);
+  let compiled = compileRules(props, type, !isUnchanged);
   // Messages name types from the rule's own place, not from the root.
   if (compiled.some(({ error, messageError }) => error ?? messageError))
-    compiled = compileRules(props, celTypeOf(props, "selfType", type.fields?.has("metadata") === true && type.fields.has("kind")) ?? type);
+    compiled = compileRules(
+      props,
+      celTypeOf(props, "selfType", type.fields?.has("metadata") === true && type.fields.has("kind")) ?? type,
+      !isUnchanged,
+    );
   for (const [i, { rule, program, error, message, messageError }] of compiled.entries()) {
     const at = path.child("x-kubernetes-validations").index(i);
     if (program === undefined) errors.push(invalid(at.child("rule"), goRule(rule), error ?? ""));
@@ -72,7 +77,7 @@ export function checkTotalCost(costs: readonly RuleCost[], path: FieldPath): Fie
 
 function costMessage(what: string, cost: number, max: number): string {
   const factor = cost / max;
-  const shown = factor > 100 ? "more than 100x" : `${factor.toFixed(factor < 1.5 ? 6 : 1)}x`;
+  const shown = factor > 100 ? "more than 100x" : `${formatFixed(factor, factor < 1.5 ? 6 : 1)}x`;
   const advice = "try simplifying the rule, or adding maxItems, maxProperties, and maxLength where arrays, maps, and strings are declared";
   return `${what} exceeds budget by factor of ${shown} (${advice})`;
 }

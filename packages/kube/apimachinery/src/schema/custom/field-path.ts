@@ -11,7 +11,7 @@ const escapes: Readonly<Record<string, string>> = { a: "\x07", b: "\b", f: "\f",
 
 /** Throws Error with upstream's words when the schema has no such field. */
 export function findField(jsonPath: string, root: JSONSchemaProps, isBracketAllowed = true): FoundField {
-  const tokens = jsonPath.match(/[.[\]]|'(?:[^'\\]|\\.)*'|[^.[\]']+|'/gs) ?? [];
+  const tokens = jsonPath.match(/[.[\]]|'.*?(?:(?<!\\)'|$)|[^.[\]]+/gs) ?? [];
   let props: JSONSchemaProps | undefined = root;
   let path: FieldPath | undefined;
   const step = (name: string): void => {

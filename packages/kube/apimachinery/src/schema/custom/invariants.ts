@@ -151,7 +151,7 @@ function checkNested(props: JSONSchemaProps, skip: { anyOf: boolean; firstAllOf:
     errors.push(forbidden(path.child("additionalProperties"), "must be undefined to be structural"));
   for (const [name, why] of forbiddenBelow) {
     const value = props[name];
-    if (value !== undefined && value !== null && (name === "x-kubernetes-list-type" || name === "default" || !isEmpty(value)))
+    if (value !== undefined && value !== null && (name.endsWith("-type") || name === "default" || !isEmpty(value)))
       errors.push(forbidden(path.child(name), why));
   }
   if (propertyOf(props, "metadata") !== undefined)

@@ -48,7 +48,7 @@ export function createCustomResourceRules(props: JSONSchemaProps | undefined, sc
     if (rules === null) rules = compileRuleTree(schema);
     if (rules === undefined) return errors;
     if (blocksRules(errors)) return [...errors, rulesSkipped];
-    const findings = runRules(rules, object, before);
+    const findings = runRules(rules, object, { old: before?.old, tracked: before });
     for (const warning of findings.warnings) warn?.(warning);
     return [...errors, ...findings.errors];
   };

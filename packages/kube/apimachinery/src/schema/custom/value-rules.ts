@@ -6,10 +6,10 @@
 // V2. On update, what did not change is not reported (ratcheting). That does not apply within allOf, anyOf, oneOf and not.
 // Source: k8s.io/kube-openapi pkg/validation/validate, k8s.io/apiextensions-apiserver pkg/apiserver/validation.
 
+import { formatGoFloat } from "@lenj/base";
 import { equalJSON } from "@lenj/cel";
 import { compilePattern } from "@lenj/cel/pattern";
 import { type FieldError, quote } from "../../field/field-error.js";
-import { formatGoFloat } from "../../meta/go-float.js";
 import type { Correlated } from "./correlated.js";
 import { formatCheck } from "./formats.js";
 import {
@@ -118,7 +118,10 @@ class SchemaNode {
     const [type, format] = typeOf(value);
     const isText = typeof value === "string" || Array.isArray(value);
     const isNumberType = this.#types.includes("number") || this.#types.includes("integer");
-    const fits = this.#types.includes(type) || (type === "integer" && this.#types.includes("number"));
+    const fits =
+      this.#types.includes(type) ||
+      (type === "integer" && this.#types.includes("number")) ||
+      (type === "number" && this.#types.includes("integer") && isNearlyInteger(value as number));
     if (this.#format !== "" && !isText && !fits && format !== this.#format) return typeFinding(path, this.#format, format);
     // Texts and lists with a format are left to the format, which looks at texts only.
     if (this.#format !== "" && isText && !isNumberType) return undefined;
@@ -127,7 +130,7 @@ class SchemaNode {
 
   #checkEnum(value: unknown, path: string, outcome: Outcome): void {
     const allowed = this.#props.enum ?? [];
-    if (allowed.length > 0 && (value === null || !allowed.some((item) => equalJSON(item, value))))
+    if (allowed.length > 0 && (value === null || !allowed.some((item) => isEnumItem(item, value))))
       outcome.add(enumFinding(path, value, allowed));
   }
 
@@ -219,8 +222,10 @@ class SchemaNode {
   #bound(value: Numeric, given: number, at: { name: string; path: string; outcome: Outcome }): { limit: number; text: string } {
     const wrong = this.#rangeFinding(given, at.name, at.path);
     if (wrong !== undefined) at.outcome.add(wrong);
-    if (wrong !== undefined || !isWhole(value)) return { limit: given, text: formatGoFloat(given) };
-    return { limit: Math.trunc(given), text: String(Math.trunc(given)) };
+    if (wrong !== undefined || (typeof value === "number" && !isInt64(value))) return { limit: given, text: formatGoFloat(given) };
+    // Beyond 64 bits, Go on amd64 gets the smallest integer.
+    const limit = Math.abs(given) < 2 ** 63 ? Math.trunc(given) : -(2 ** 63);
+    return { limit, text: String(BigInt(limit)) };
   }
 
   /** Whether a number fits the type that the schema names, which upstream asks apart from whether it has that type. */
@@ -230,7 +235,7 @@ class SchemaNode {
     if (type === "integer" && this.#format === "int32") fits = isWhole(value) && value >= -(2 ** 31) && value < 2 ** 31;
     else if (type === "integer") fits = typeof value === "bigint" || isInt64(value);
     else if (type === "number" && this.#format === "float") fits = Number.isFinite(Math.fround(Number(value)));
-    const format = this.#format === "" ? "(default format)" : `with format ${this.#format}`;
+    const format = knownFormat(this.#format, this.#types) === "" ? "(default format)" : `with format ${this.#format}`;
     return fits ? undefined : plainFinding(`${name} value must be of type ${type} ${format} in ${path}`);
   }
 
@@ -299,7 +304,21 @@ function isWhole(value: unknown): boolean {
 
 function isMultiple(value: Numeric, factor: number): boolean {
   if (typeof value === "bigint") return value % BigInt(factor) === 0n;
-  return Number.isInteger(factor < 1 ? (1 / factor) * value : value / factor);
+  if (isInt64(value) && Number.isInteger(factor)) return value % factor === 0;
+  return isNearlyInteger(factor < 1 ? (1 / factor) * value : value / factor);
+}
+
+/** Kubernetes allows a relative error, so 19.99 is a multiple of 0.01. */
+function isNearlyInteger(value: number): boolean {
+  const rounded = Math.round(value);
+  return Math.abs(value) < 2 ** 53 && (value === rounded || Math.abs(value - rounded) < 1e-9 * Math.abs(rounded));
+}
+
+/** Kubernetes converts a value to the type of the enum's item first: 1.5 becomes 1, and 97 becomes "a". */
+function isEnumItem(item: unknown, value: unknown): boolean {
+  if (typeof value !== "number") return equalJSON(item, value);
+  if (typeof item === "string") return isInt64(value) && [...item].length === 1 && item.codePointAt(0) === value;
+  return equalJSON(item, isWhole(item) ? Math.trunc(value) || 0 : value);
 }
 
 /** In characters, as people count. */
