@@ -5,6 +5,7 @@
 // R2. Aliases may not make a small text large (see aliasedShareMax); nesting ends at depthMax.
 // Source: go-yaml v2 (decode.go), sigs.k8s.io/yaml.
 
+import { formatGoFloat } from "@lenj/base";
 import { decodeBase64, decodeUTF8 } from "@lenj/base/bytes";
 import type { Alias, Document, Node, Pair, Scalar, YAMLMap } from "yaml";
 import { isSchemaError } from "../schema/errors.js";
@@ -265,7 +266,7 @@ class DocumentReader {
 
   #keyName(key: unknown, node: Node | null): string {
     if (typeof key === "string") return key;
-    if (typeof key === "boolean") return String(key);
+    if (typeof key === "boolean" || typeof key === "bigint") return String(key);
     if (typeof key === "number") return Number.isInteger(key) && !isFloatText(node) ? integerText(key) : floatText(key);
     throw new YAMLError(
       key === null ? "a key is missing before ':'" : "invalid map key: must be a string, number or boolean",
@@ -305,10 +306,8 @@ function integerText(value: number): string {
 /** As upstream names a key that is a float: the shortest text of 32-bit precision, with an exponent from a million on. */
 function floatText(value: number): string {
   const single = Math.fround(value);
+  if (!Number.isFinite(single)) return single > 0 ? ".inf" : "-.inf";
   let digits = 1;
-  while (digits < 9 && Math.fround(Number(value.toPrecision(digits))) !== single) digits++;
-  const [mantissa = "", exponent = "0"] = value.toExponential(digits - 1).split("e");
-  const power = Number(exponent);
-  if (power >= -4 && power < 6) return String(Number(value.toPrecision(digits)));
-  return `${mantissa}e${power < 0 ? "-" : "+"}${String(Math.abs(power)).padStart(2, "0")}`;
+  while (digits < 9 && Math.fround(Number(single.toPrecision(digits))) !== single) digits++;
+  return formatGoFloat(Number(single.toPrecision(digits)));
 }
