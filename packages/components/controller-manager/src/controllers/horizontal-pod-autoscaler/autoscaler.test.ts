@@ -151,6 +151,43 @@ describe("planAutoscaler()", () => {
     expect(status.currentMetrics).toEqual([{ type: spec.type, ...shown }]);
   });
 
+  it("goes by the type of an object metric's target", () => {
+    const of = (target: autoscalingv2.MetricTarget) =>
+      observed({ spec: { metrics: [{ type: "Object", object: { metric, describedObject, target } }] }, readings: [{ total: 150_000 }] });
+    expect(outcome(of({ type: "Value", value: "100", averageValue: "1000" })).size).toEqual({ replicas: 3 });
+    expect(planAutoscaler(of({ type: "Value", averageValue: "50" })).events?.[0]?.message).toMatch(/^invalid object metric source/);
+  });
+
+  it("averages the samples of unknown pods too, but not for a utilization", () => {
+    const shown = (target: autoscalingv2.MetricTarget): unknown => {
+      const spec = { metrics: [{ type: "Resource" as const, resource: { name: "cpu", target } }] };
+      return outcome(observed({ spec, readings: [samples({ a: 50, b: 50, gone: 200 })] })).status.currentMetrics?.[0]?.resource?.current;
+    };
+    expect(shown({ type: "AverageValue", averageValue: "50m" })).toEqual({ averageValue: "100m" });
+    expect(shown({ type: "Utilization", averageUtilization: 50 })).toEqual({ averageValue: "50m", averageUtilization: 50 });
+  });
+
+  it("before 1.35 scales although a pod lacks the metric's container, and from 1.37 names two rivals", () => {
+    const containerResource = { name: "cpu", container: "sidecar", target: { type: "Utilization", averageUtilization: 10 } } as const;
+    const of = observed({
+      spec: { metrics: [{ type: "ContainerResource", containerResource }] },
+      pods: [withSidecar("a"), pod("b")],
+      readings: [samples({ a: 180 })],
+    });
+    const plan = (release: string, rivals: string[] = []) =>
+      planAutoscaler({ ...of, rivals, settings: { ...of.settings, emulation: { release, gates: {} } } });
+    expect([plan("1.34").rescale, plan("1.35").rescale]).toEqual([2, undefined]);
+    expect(plan("1.37", ["a", "b", "c"]).events?.[0]?.message).toMatch(/by more than one HPA \(e\.g\. \[a b\]\)$/);
+  });
+
+  it("gives each failed rescale a new transition time", () => {
+    const of = observed({ readings: [samples({ a: 90, b: 90 })] });
+    const conditions = [{ type: "AbleToScale", status: "False", lastTransitionTime: secondsAgo(60) }];
+    const plan = planAutoscaler({ ...of, object: { ...of.object, status: { desiredReplicas: 2, conditions } } as typeof of.object });
+    const [status] = (plan.actions ?? []).map((action) => plan.status?.({ action, error: new Error("denied") }, []));
+    expect(status).toMatchObject({ conditions: [{ reason: "FailedUpdateScale", lastTransitionTime: "2026-01-01T12:00:00Z" }, {}, {}] });
+  });
+
   it("gives no reason for a change that only an earlier recommendation asks for", () => {
     const { actions } = planAutoscaler(observed({ history: { recommendations: [{ replicas: 3, atMs: nowMs }], rescales: [] } }));
     expect(actions?.[0]?.report?.done).toMatchObject({ message: "New size: 3; reason: " });
@@ -341,5 +378,30 @@ describe("horizontal pod autoscaler", () => {
     await client.delete(resources.horizontalPodAutoscalers, { namespace, name: "canary" });
     expect(await ambiguous()).toEqual([]);
     await cluster.close();
+  });
+
+  it("stabilizes on the first size of a target that appears later, whose kind may be in lower case", async () => {
+    const { client, pass, close } = await startTestCluster({
+      controllers: [createHorizontalPodAutoscaler],
+      between: (inner: ApiClient, clock) => new MeteredClient(inner, { clock }),
+    });
+    const [metadata, labels] = [{ namespace: "default", name: "web" }, { app: "web" }];
+    const metrics = [{ type: "Resource", resource: { name: "cpu", target: { type: "AverageValue", averageValue: "10" } } }];
+    const scaleTargetRef = { apiVersion: "apps/v1", kind: "deployment", name: "web" };
+    await client.create(resources.horizontalPodAutoscalers, { metadata, spec: { scaleTargetRef, maxReplicas: 5, metrics } } as KubeObject);
+    await pass(31_000);
+    const template = { metadata: { labels }, spec: { containers: [{ name: "main", image: "web:1" }] } };
+    await client.seed<appsv1.Deployment>(resources.deployments, {
+      metadata,
+      spec: { replicas: 4, selector: { matchLabels: labels }, template },
+    });
+    const status = { phase: "Running", startTime: secondsAgo(90_000), conditions: [{ type: "Ready", status: "True" }] };
+    await client.seed(resources.pods, { ...template, metadata: { ...metadata, labels }, status } as KubeObject);
+    const replicasAfter = async (ms: number): Promise<unknown> => {
+      await pass(ms);
+      return (await client.get<appsv1.Deployment>(resources.deployments, metadata)).spec?.replicas;
+    };
+    expect([await replicasAfter(60_000), await replicasAfter(300_000)]).toEqual([4, 1]);
+    await close();
   });
 });

@@ -1,15 +1,15 @@
 // HorizontalPodAutoscaler controller: keeps the number of pods in step with their work.
 import { parseLabelSelector, type Selector } from "@lenj/apimachinery";
-import { qualifiedResource, resources } from "@lenj/client";
+import { objectName, resources } from "@lenj/client";
 import { hasChange } from "@lenj/component-base/emulation";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { autoscalingv1, autoscalingv2, corev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
-import type { CatalogEntry } from "../../core/resource-catalog.js";
+import type { ResourceCatalog } from "../../core/resource-catalog.js";
 import { AutoscalerMemory } from "./memory.js";
-import { readMetric } from "./metrics-reader.js";
+import { noMatch, readMetric } from "./metrics-reader.js";
 import { findRivals } from "./overlaps.js";
-import { planAutoscaler, type ScaleTarget } from "./plan.js";
+import { needsMetrics, type ObservedAutoscaler, planAutoscaler, type ScaleTarget } from "./plan.js";
 
 const CATALOG_AGE_MAX_MS = 30_000;
 
@@ -36,16 +36,34 @@ export function createHorizontalPodAutoscaler(context: ControllerContext): Contr
     emulation,
   };
 
-  async function find(reference: autoscalingv2.CrossVersionObjectReference, signal: AbortSignal): Promise<CatalogEntry | undefined> {
-    return (await catalog.read({ maxAgeMs: CATALOG_AGE_MAX_MS, signal })).findByKind(reference.apiVersion ?? "v1", reference.kind);
+  autoscalers.addHandler({ onDelete: ({ metadata }) => memory.forgetSelector(metadata?.uid ?? "") });
+  const readCatalog = (signal: AbortSignal): Promise<ResourceCatalog> => catalog.read({ maxAgeMs: CATALOG_AGE_MAX_MS, signal });
+
+  /** Without a selector, nothing is read. */
+  async function measure(
+    { metadata, spec }: autoscalingv2.HorizontalPodAutoscaler,
+    selector: string,
+    signal: AbortSignal,
+  ): Promise<Pick<ObservedAutoscaler, "selectorError" | "pods" | "rivals" | "readings">> {
+    const { namespace = "", uid = "" } = metadata ?? {};
+    const { parsed, selectorError } = parseSelector(selector);
+    if (parsed === undefined) return { selectorError, pods: [], rivals: [], readings: [] };
+    memory.onSelector(uid, parsed);
+    const selected = pods.lister.list(namespace).filter((pod) => parsed.matches(pod.metadata?.labels));
+    const neighbours = autoscalers.lister
+      .list(namespace)
+      .map((autoscaler) => ({ autoscaler, selector: memory.selectorOf(autoscaler.metadata?.uid ?? "") }));
+    const rivals = findRivals(selected, neighbours);
+    const scope = { namespace, selector, catalog: await readCatalog(signal), emulation };
+    const metrics = rivals.length > 0 ? [] : (spec?.metrics ?? []);
+    return { pods: selected, rivals, readings: await Promise.all(metrics.map((metric) => readMetric(client, scope, metric, signal))) };
   }
 
   async function readTarget({ metadata, spec }: autoscalingv2.HorizontalPodAutoscaler, signal: AbortSignal): Promise<ScaleTarget> {
     const reference = spec?.scaleTargetRef ?? { kind: "", name: "" };
     try {
-      const entry = await find(reference, signal);
-      if (entry === undefined)
-        return { error: `no matches for kind "${reference.kind}" in group "${/^(.*)\//.exec(reference.apiVersion ?? "")?.[1] ?? ""}"` };
+      const entry = (await readCatalog(signal)).findByKind(reference.apiVersion ?? "", reference.kind);
+      if (entry === undefined) return { error: noMatch(reference) };
       const { group, version, resource } = entry;
       const of = { group, version, resource };
       const key = { namespace: metadata?.namespace ?? "", name: reference.name };
@@ -77,54 +95,25 @@ export function createHorizontalPodAutoscaler(context: ControllerContext): Contr
     ],
     observe: async (name, signal) => {
       const object = autoscalers.lister.getByKey(name);
-      if (object === undefined) {
-        memory.forgetOthers(new Set(autoscalers.lister.list().map(({ metadata }) => metadata?.uid ?? "")));
-        return undefined;
-      }
-      const { namespace = "", uid = "" } = object.metadata ?? {};
+      if (object === undefined) return void memory.forgetHistory(name);
       const target = await readTarget(object, signal);
-      const selector = "scale" in target ? (target.scale.status?.selector ?? "") : "";
-      const { parsed, selectorError } = parseSelector(selector);
-      if (parsed !== undefined) memory.onSelector(uid, parsed);
-      const names = new Map<autoscalingv2.CrossVersionObjectReference, string>();
-      for (const described of (object.spec?.metrics ?? []).flatMap((metric) => metric.object?.describedObject ?? [])) {
-        const entry = await find(described, signal);
-        if (entry !== undefined) names.set(described, qualifiedResource(entry));
-      }
-      const scope = {
-        namespace,
-        selector,
-        resourceOf: (described: autoscalingv2.CrossVersionObjectReference) => names.get(described),
-      };
-      const selected = parsed === undefined ? [] : pods.lister.list(namespace).filter(({ metadata }) => parsed.matches(metadata?.labels));
-      const neighbours = autoscalers.lister
-        .list(namespace)
-        .map((autoscaler) => ({ autoscaler, selector: memory.selectorOf(autoscaler.metadata?.uid ?? "") }));
+      const scale = "scale" in target ? target.scale : undefined;
+      const current = scale?.spec?.replicas ?? 0;
+      const selector = scale !== undefined && needsMetrics({ object, settings }, current) ? (scale.status?.selector ?? "") : "";
+      const measured = await measure(object, selector, signal);
       const nowMs = clock.wallMs();
-      return {
-        object,
-        target,
-        selectorError,
-        pods: selected,
-        rivals: findRivals(selected, neighbours),
-        readings:
-          parsed === undefined
-            ? []
-            : await Promise.all((object.spec?.metrics ?? []).map((metric) => readMetric(client, scope, metric, signal))),
-        history: memory.of(uid, "scale" in target ? (target.scale.spec?.replicas ?? 0) : 0, nowMs),
-        settings,
-        nowMs,
-      };
+      const history = scale === undefined ? { recommendations: [], rescales: [] } : memory.of(name, current, nowMs);
+      return { object, target, ...measured, history, settings, nowMs };
     },
     plan: (observed) => {
       const plan = planAutoscaler(observed);
-      const uid = observed.object.metadata?.uid ?? "";
-      if (plan.recommendation !== undefined) memory.recommend(uid, plan.recommendation, observed.nowMs);
+      const name = objectName(observed.object);
+      if (plan.recommendation !== undefined) memory.recommend(name, plan.recommendation, observed.nowMs);
       return {
         ...plan,
         status: (failure, written) => {
           if (failure === undefined && plan.rescale !== undefined && observed.object.spec?.behavior !== undefined)
-            memory.onRescaled(uid, plan.rescale, observed.nowMs);
+            memory.onRescaled(name, plan.rescale, observed.nowMs);
           return plan.status?.(failure, written);
         },
       };

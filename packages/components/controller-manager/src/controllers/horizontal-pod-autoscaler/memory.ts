@@ -1,6 +1,7 @@
 // What autoscalers asked for and did lately: windows and rates look back on it. And which pods each counts.
 //
 // AM1. A new autoscaler starts with the number of pods that it finds: it does not scale down at once after a restart.
+// AM2. A history belongs to a name, so it survives if the autoscaler is replaced within one period. A selector belongs to a UID.
 import type { Selector } from "@lenj/apimachinery";
 import type { History, Recommendation, Rescale } from "./behavior.js";
 
@@ -20,26 +21,30 @@ export class AutoscalerMemory {
     this.#selectors.set(uid, selector);
   }
 
-  of(uid: string, current: number, nowMs: number): History {
-    const known = this.#histories.get(uid);
+  of(name: string, current: number, nowMs: number): History {
+    const known = this.#histories.get(name);
     if (known !== undefined) return known;
     const fresh = { recommendations: [{ replicas: current, atMs: nowMs }], rescales: [] };
-    this.#histories.set(uid, fresh);
+    this.#histories.set(name, fresh);
     return fresh;
   }
 
-  recommend(uid: string, replicas: number, atMs: number): void {
-    const history = this.#histories.get(uid);
+  recommend(name: string, replicas: number, atMs: number): void {
+    const history = this.#histories.get(name);
     if (history !== undefined) history.recommendations = [...recent(history.recommendations, atMs), { replicas, atMs }];
   }
 
-  onRescaled(uid: string, change: number, atMs: number): void {
-    const history = this.#histories.get(uid);
+  onRescaled(name: string, change: number, atMs: number): void {
+    const history = this.#histories.get(name);
     if (history !== undefined) history.rescales = [...recent(history.rescales, atMs), { change, atMs }];
   }
 
-  forgetOthers(uids: ReadonlySet<string>): void {
-    for (const known of [this.#histories, this.#selectors]) for (const uid of known.keys()) if (!uids.has(uid)) known.delete(uid);
+  forgetHistory(name: string): void {
+    this.#histories.delete(name);
+  }
+
+  forgetSelector(uid: string): void {
+    this.#selectors.delete(uid);
   }
 }
 

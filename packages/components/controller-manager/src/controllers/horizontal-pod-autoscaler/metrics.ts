@@ -45,11 +45,18 @@ export interface MetricQuestion extends Omit<PodsQuestion, "samples" | "isCPU"> 
 
 export function propose(spec: autoscalingv2.MetricSpec, reading: Reading, question: MetricQuestion): Proposal | MetricFailure {
   try {
+    if (spec.object !== undefined && !isShared(spec) && (spec.object.target.type !== "Value" || spec.object.target.value === undefined))
+      throw new Error("invalid object metric source: neither a value target nor an average value target was set");
     if ("error" in reading) throw new Error(reading.error);
     return proposalOf(spec, reading, question);
   } catch (error) {
     return failureOf(spec, (error as Error).message);
   }
+}
+
+/** Whether the target is for each pod. Only an object metric goes by the target's type. */
+function isShared({ object, external }: autoscalingv2.MetricSpec): boolean {
+  return (object ?? external)?.target.averageValue !== undefined && (object === undefined || object.target.type === "AverageValue");
 }
 
 function failureOf(spec: autoscalingv2.MetricSpec, cause: string): MetricFailure {
@@ -68,11 +75,10 @@ function failureOf(spec: autoscalingv2.MetricSpec, cause: string): MetricFailure
     );
   }
   if (spec.pods !== undefined) return failure("pods", cause);
-  const { metric, target } = spec.object ?? spec.external ?? {};
-  const isShared = target?.averageValue !== undefined;
+  const { metric } = spec.object ?? spec.external ?? {};
   if (spec.object !== undefined)
-    return { ...failure("object", isShared ? `failed to get ${metric?.name} object metric: ${cause}` : cause), message: cause };
-  const asked = isShared ? `${metric?.name} external metric` : `external metric ${metric?.name}`;
+    return { ...failure("object", isShared(spec) ? `failed to get ${metric?.name} object metric: ${cause}` : cause), message: cause };
+  const asked = isShared(spec) ? `${metric?.name} external metric` : `external metric ${metric?.name}`;
   return { ...failure(`${metric?.name} external`, `failed to get ${asked}: ${cause}`), message: cause };
 }
 
@@ -101,16 +107,17 @@ function proposalOf(spec: autoscalingv2.MetricSpec, reading: Exclude<Reading, { 
   }
   const { metric, target } = spec.object ?? spec.external ?? { metric: { name: "" }, target: { type: "" } };
   const total = "total" in reading ? reading.total : 0;
-  const isShared = target.averageValue !== undefined;
-  const replicas = isShared
+  const replicas = isShared(spec)
     ? replicasForShare(total, milliOf(target.averageValue), question.statusReplicas, question.tolerance)
     : replicasForTotal(total / milliOf(target.value), question);
-  const current = isShared ? { averageValue: textOf(Math.ceil(total / Math.max(1, question.statusReplicas))) } : { value: textOf(total) };
+  const current = isShared(spec)
+    ? { averageValue: textOf(Math.ceil(total / Math.max(1, question.statusReplicas))) }
+    : { value: textOf(total) };
   const external = `external metric ${metric.name}(${formatSelectorStruct("selector" in metric ? metric.selector : undefined)})`;
   if (spec.object !== undefined) {
     const { describedObject } = spec.object;
     // Upstream calls an object's average an external metric.
-    const name = isShared ? external : `${describedObject.kind} metric ${metric.name}`;
+    const name = isShared(spec) ? external : `${describedObject.kind} metric ${metric.name}`;
     return { replicas, name, status: { type: spec.type, object: { metric, describedObject, current } } };
   }
   return { replicas, name: external, status: { type: spec.type, external: { metric, current } } };
@@ -124,26 +131,26 @@ function proposeForResource(
 ): { readonly replicas: number; readonly current: autoscalingv2.MetricValueStatus } {
   const pods: PodsQuestion = { ...question, samples, isCPU: name === "cpu" };
   const counted = countedValues(pods);
-  const averageValue = textOf(
-    averageOf(counted),
-    name === "memory" && hasChange("autoscalerReportsBinaryMemory", question.emulation) ? "BinarySI" : "DecimalSI",
-  );
+  const format = name === "memory" && hasChange("autoscalerReportsBinaryMemory", question.emulation) ? "BinarySI" : "DecimalSI";
+  const shown = (values: ReadonlyMap<string, number>): string => textOf(averageOf(values), format);
   if (target.averageValue !== undefined)
-    return { replicas: replicasForPods(pods, averageMeasure(milliOf(target.averageValue))), current: { averageValue } };
+    return { replicas: replicasForPods(pods, averageMeasure(milliOf(target.averageValue))), current: { averageValue: shown(counted) } };
   const percentage = target.averageUtilization;
   if (percentage === undefined)
     throw new Error("invalid resource metric source: neither an average utilization target nor an average value (usage) target was set");
-  const requests = requestsOf(question.pods, name, container);
+  const requests = requestsOf(question.pods, name, container, question.emulation);
+  const ofKnownPods = (values: ReadonlyMap<string, number>): Map<string, number> =>
+    new Map([...values].filter(([pod]) => requests.has(pod)));
   const utilization = (values: ReadonlyMap<string, number>): number => {
     const requested = [...values.keys()].reduce((sum, pod) => sum + (requests.get(pod) ?? 0), 0);
     if (requested === 0) throw new Error("no metrics returned matched known pods");
-    return Math.floor((sumOf(values.values()) * 100) / requested);
+    return Math.floor((sumOf(ofKnownPods(values).values()) * 100) / requested);
   };
   const replicas = replicasForPods(pods, {
     ratioOf: (values) => utilization(values) / percentage,
-    missingOnScaleDown: (pod) => ((requests.get(pod) ?? 0) * Math.max(100, percentage)) / 100,
+    missingOnScaleDown: (pod) => Math.floor(((requests.get(pod) ?? 0) * Math.max(100, percentage)) / 100),
   });
-  return { replicas, current: { averageUtilization: utilization(counted), averageValue } };
+  return { replicas, current: { averageUtilization: utilization(counted), averageValue: shown(ofKnownPods(counted)) } };
 }
 
 function samplesOf(reading: Exclude<Reading, { error: string }>): ReadonlyMap<string, Sample> {
@@ -173,6 +180,6 @@ function textOf(milli: number, format: "DecimalSI" | "BinarySI" = "DecimalSI"): 
 /** The controller's own, unless the behaviour names another. */
 export function toleranceOf(behavior: autoscalingv2.HorizontalPodAutoscalerBehavior | undefined, byDefault: number): Tolerance {
   const read = (rules: autoscalingv2.HPAScalingRules | undefined): number =>
-    rules?.tolerance === undefined ? byDefault : milliOf(rules.tolerance) / 1000;
+    rules?.tolerance === undefined ? byDefault : Quantity.parse(rules.tolerance).toNumber();
   return { up: read(behavior?.scaleUp), down: read(behavior?.scaleDown) };
 }

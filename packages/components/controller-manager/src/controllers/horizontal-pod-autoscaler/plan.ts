@@ -76,7 +76,7 @@ export function planAutoscaler(observed: ObservedAutoscaler): AutoscalerPlan {
     };
   }
   const current = target.scale.spec?.replicas ?? 0;
-  const choice = choose(observed, current);
+  const choice = chooseFixed(observed, current) ?? chooseByMetrics(observed, current);
   const able = ableToScale("SucceededGetScale", "the HPA controller was able to get the target's current scale");
   const change = choice.replicas - current;
   const actions = change === 0 ? [] : [rescaling(target.scale, target.resource, choice)];
@@ -115,13 +115,18 @@ function scaledToZero({ settings: { emulation } }: ObservedAutoscaler, replicas:
   return [{ type: "ScaledToZero", status, reason, message: `the HPA controller ${did} the workload to zero` }];
 }
 
-function mayLeaveZero({ object, settings: { emulation } }: ObservedAutoscaler, min: number): boolean {
+type Configured = Pick<ObservedAutoscaler, "object" | "settings">;
+
+function mayLeaveZero({ object, settings: { emulation } }: Configured, min: number): boolean {
   if (!hasChange("autoscalerMarksItsOwnZero", emulation)) return min === 0;
   const isOwnZero = (object.status?.conditions ?? []).some(({ type, status }) => type === "ScaledToZero" && status === "True");
   return isGateOn("HPAScaleToZero", emulation) && isOwnZero && (min !== 0 || hasMetricWithoutPods(object));
 }
 
-function choose(observed: ObservedAutoscaler, current: number): Choice {
+export const needsMetrics = (observed: Configured, current: number): boolean => chooseFixed(observed, current) === undefined;
+
+/** For a target that is switched off or out of bounds. */
+function chooseFixed(observed: Configured, current: number): Choice | undefined {
   const { spec } = observed.object;
   const [min, max] = [spec?.minReplicas ?? 1, spec?.maxReplicas ?? 1];
   const fixed = (replicas: number, why: string, conditions: readonly Condition[] = []): Choice => ({
@@ -137,15 +142,12 @@ function choose(observed: ObservedAutoscaler, current: number): Choice {
   }
   if (current > max) return fixed(max, "Current number of replicas above Spec.MaxReplicas");
   if (current > 0 && current < min) return fixed(min, "Current number of replicas below Spec.MinReplicas");
-  return chooseByMetrics(observed, { current, min, max });
+  return undefined;
 }
 
-function chooseByMetrics(
-  observed: ObservedAutoscaler,
-  { current, min, max }: { readonly current: number; readonly min: number; readonly max: number },
-): Choice {
+function chooseByMetrics(observed: ObservedAutoscaler, current: number): Choice {
   const { object, target, pods, rivals, readings, history, settings, nowMs } = observed;
-  const { metrics = [], behavior } = object.spec ?? {};
+  const { metrics = [], behavior, minReplicas: min = 1, maxReplicas: max = 1 } = object.spec ?? {};
   const scale = "scale" in target ? target.scale : undefined;
   const inactive = (reason: string, message: string, events: readonly PlannedEvent[], statuses: Choice["metrics"] = []): Choice => ({
     replicas: current,
@@ -164,8 +166,12 @@ function chooseByMetrics(
     inactive(reason, message, [warning(reason, message), warning("FailedComputeMetricsReplicas", message)]);
   if (observed.selectorError !== undefined)
     return refused("InvalidSelector", `couldn't convert selector into a corresponding internal selector object: ${observed.selectorError}`);
-  if (rivals.length > 0)
-    return refused("AmbiguousSelector", `pods by selector ${scale.status.selector} are controlled by multiple HPAs: [${rivals.join(" ")}]`);
+  if (rivals.length > 0) {
+    const owners = hasChange("autoscalerMessagesAreReworded", settings.emulation)
+      ? `more than one HPA (e.g. [${rivals.slice(0, 2).join(" ")}])`
+      : `multiple HPAs: [${rivals.join(" ")}]`;
+    return refused("AmbiguousSelector", `pods by selector ${scale.status.selector} are controlled by ${owners}`);
+  }
   const answers = metrics.map((metric, position) =>
     propose(metric, readings[position] ?? { error: "no metrics returned" }, {
       pods,
@@ -181,7 +187,7 @@ function chooseByMetrics(
   const proposals = answers.filter((answer): answer is Proposal => "replicas" in answer);
   const failures = answers.filter((answer): answer is MetricFailure => !("replicas" in answer));
   const best = proposals.reduce<Proposal | undefined>(
-    (most, next) => (most === undefined || next.replicas > most.replicas ? next : most),
+    (most, next) => (!most?.replicas || next.replicas > most.replicas ? next : most),
     undefined,
   );
   // kubectl pairs them with the spec by position: one that failed leaves an empty place.
@@ -249,7 +255,7 @@ function mergeConditions(
 ): autoscalingv2.HorizontalPodAutoscalerCondition[] {
   const merged = new Map(known.map((condition) => [condition.type, condition]));
   for (const condition of next) {
-    const before = known.find(({ type }) => type === condition.type);
+    const before = merged.get(condition.type);
     const lastTransitionTime = before?.status === condition.status ? before.lastTransitionTime : formatTime(nowMs);
     merged.set(condition.type, { ...condition, lastTransitionTime });
   }

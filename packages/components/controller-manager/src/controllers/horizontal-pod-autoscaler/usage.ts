@@ -4,6 +4,7 @@
 // Source: pkg/controller/podautoscaler/replica_calculator.go, metrics/utilization.go.
 import { Quantity } from "@lenj/apimachinery";
 import { lastingContainers } from "@lenj/client/object-state";
+import { type Emulation, hasChange } from "@lenj/component-base/emulation";
 import type { corev1 } from "@lenj/proto/k8s";
 import { isPodReady, readyCondition } from "../../core/pod-state.js";
 import { parseTime } from "../../core/time.js";
@@ -38,12 +39,14 @@ export interface Measure {
   readonly missingOnScaleDown: (pod: string) => number;
 }
 
-/** By pod name: the samples of pods that are ready and not being deleted. Throws an Error if there are none. */
+/** By pod name: all samples but those of pods that are known to be unready, failed or terminating. Throws an Error if there are none. */
 export function countedValues(question: PodsQuestion): Map<string, number> {
   const { ready } = groupPods(question);
   if (question.pods.length === 0) throw new Error("no pods returned by selector while calculating replica count");
-  if (ready.length === 0) throw new Error("did not receive metrics for targeted pods (pods might be unready)");
-  return new Map(ready.map((name) => [name, question.samples.get(name)?.value ?? 0]));
+  const known = new Set(question.pods.map(({ metadata }) => metadata?.name));
+  const names = [...ready, ...[...question.samples.keys()].filter((name) => !known.has(name))];
+  if (names.length === 0) throw new Error("did not receive metrics for targeted pods (pods might be unready)");
+  return new Map(names.map((name) => [name, question.samples.get(name)?.value ?? 0]));
 }
 
 /** Throws an Error where nothing can be said. */
@@ -117,7 +120,12 @@ function isSettled({ status }: corev1.Pod, sample: Sample, { initializationMs, i
 }
 
 /** By pod name. Throws where a request is missing: a share of it cannot be told. */
-export function requestsOf(pods: readonly corev1.Pod[], resource: string, container: string | undefined): Map<string, number> {
+export function requestsOf(
+  pods: readonly corev1.Pod[],
+  resource: string,
+  container: string | undefined,
+  emulation: Emulation,
+): Map<string, number> {
   const milli = (text: string | undefined): number | undefined => (text === undefined ? undefined : Quantity.parse(text).milliValue());
   return new Map(
     pods.map((pod) => {
@@ -131,7 +139,8 @@ export function requestsOf(pods: readonly corev1.Pod[], resource: string, contai
       }
       const all = lastingContainers(pod);
       const counted = all.filter((candidate) => container === undefined || candidate.name === container);
-      if (counted.length === 0) throw new Error(`container ${container} not found in Pod ${name}`);
+      if (counted.length === 0 && hasChange("autoscalerNeedsItsContainer", emulation))
+        throw new Error(`container ${container} not found in Pod ${name}`);
       const sum = counted.reduce((total, { name: of, resources }) => {
         const request = milli(resources?.requests?.[resource]);
         if (request === undefined) throw new Error(`missing request for ${resource} in container ${of} of Pod ${name}`);
