@@ -21,9 +21,10 @@ export async function observeClaims<T extends KubeObject>(
   signal: AbortSignal,
 ): Promise<Claims<T>> {
   const { owner, resource, candidates } = scope;
-  const claims = planClaims(owner, scope, candidates);
-  if (claims.adopt.length === 0) return claims;
   const { namespace, name = "", uid } = owner.metadata ?? {};
+  const neighbours = candidates.filter(({ metadata }) => metadata?.namespace === namespace);
+  const claims = planClaims(owner, scope, neighbours);
+  if (claims.adopt.length === 0) return claims;
   const key = { name, ...(namespace !== undefined && { namespace }) };
   const live = await client.get<KubeObject>(resource, key, { signal }).catch(ignoring(isNotFound));
   if (live?.metadata?.uid === uid && live?.metadata?.deletionTimestamp === undefined) return claims;

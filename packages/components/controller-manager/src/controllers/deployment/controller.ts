@@ -3,6 +3,7 @@
 import { compileLabelSelector } from "@lenj/apimachinery";
 import { resources } from "@lenj/client";
 import { controllerOf } from "@lenj/client/object-state";
+import { hasChange } from "@lenj/component-base/emulation";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
@@ -21,13 +22,19 @@ export function createDeploymentController(context: ControllerContext): Controll
 
   const ownersOf = ownerNames(deployments, KIND.kind, ({ spec }) => compileLabelSelector(spec?.selector));
 
-  /** A Recreate rollout goes on when the last old pod is gone; ReplicaSet status alone shows only running ones. */
+  /**
+   * A Recreate rollout continues when the last old pod is gone; ReplicaSet status alone shows only running ones. Before 1.37, any pod that
+   * is left, even an evicted one, makes it wait for another event.
+   */
   function recreatedFrom(pod: corev1.Pod): readonly string[] {
     const owner = controllerOf(pod);
     const replicaSet = owner?.kind === "ReplicaSet" ? replicaSets.lister.get(pod.metadata?.namespace, owner.name) : undefined;
-    return (replicaSet === undefined ? [] : ownersOf(replicaSet)).filter(
-      (name) => deployments.lister.getByKey(name)?.spec?.strategy?.type === "Recreate",
-    );
+    return (replicaSet === undefined ? [] : ownersOf(replicaSet)).filter((name) => {
+      const { metadata, spec } = deployments.lister.getByKey(name) ?? {};
+      const hasPods = (set: appsv1.ReplicaSet): boolean => podIndex.ofController(set.metadata?.uid ?? "").length > 0;
+      if (spec?.strategy?.type !== "Recreate") return false;
+      return hasChange("recreateFollowsEveryPod", context.emulation) || !replicaSetIndex.ofController(metadata?.uid ?? "").some(hasPods);
+    });
   }
 
   return defineController(context, {
@@ -54,6 +61,7 @@ export function createDeploymentController(context: ControllerContext): Controll
         claims: await observeClaims(context.client, { owner: object, resource: resources.deployments, selector, candidates }, signal),
         replicaSetNamed: (wanted: string) => replicaSets.lister.get(namespace, wanted),
         podsOf: podIndex.ofController,
+        emulation: context.emulation,
         nowMs: context.clock.wallMs(),
       };
     },

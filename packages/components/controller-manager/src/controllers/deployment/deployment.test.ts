@@ -392,4 +392,48 @@ describe("deployment controller", () => {
     ]);
     await cluster.close();
   });
+
+  it("starts no rollout for another spelling of a quantity", async () => {
+    const cluster = await start();
+    await cluster.client.create(resources.deployments, deployment({ paused: true }));
+    const revisionsAt = async (memory: string): Promise<number> => {
+      const containers = [{ name: "web", image: "web:1", resources: { limits: { memory } } }];
+      const body = { spec: { paused: false, template: { spec: { containers } } } };
+      await cluster.client.patch(resources.deployments, key, { type: "merge", body });
+      await cluster.pass(1_000);
+      return sizes(cluster).length;
+    };
+    expect([await revisionsAt("1Gi"), await revisionsAt("1073741824"), await revisionsAt("1G")]).toEqual([1, 1, 2]);
+    await cluster.close();
+  });
+
+  it("does not shorten the name of a ReplicaSet in 1.33", () => {
+    const { metadata } = newReplicaSet({ ...deployment(), metadata: { name: "n".repeat(253) } }, { release: "1.33", gates: {} });
+    expect(metadata?.name?.length).toBeGreaterThan(253);
+  });
+
+  it.each([
+    ["1.36", 1],
+    ["1.37", 2],
+  ])(
+    "in %s has %i ReplicaSets when the last running pod of a Recreate rollout is gone and an evicted one is left",
+    async (release, count) => {
+      const { client, pass, close } = await startTestCluster({ controllers: [createDeploymentController], release });
+      await client.create(resources.deployments, deployment({ strategy: { type: "Recreate" } }));
+      await pass(1_000);
+      const { name = "", uid = "" } = client.objects(resources.replicaSets)[0]?.metadata ?? {};
+      const ownerReferences = [{ apiVersion: "apps/v1", kind: "ReplicaSet", name, uid, controller: true }];
+      for (const phase of ["Running", "Failed"])
+        await client.seed(resources.pods, {
+          metadata: { ...key, name: phase.toLowerCase(), ownerReferences },
+          status: { phase },
+        } as KubeObject);
+      await client.patch(resources.deployments, key, setImage("web:2"));
+      await pass(1_000);
+      await client.delete(resources.pods, { ...key, name: "running" }, { gracePeriodSeconds: 0 });
+      await pass(1_000);
+      expect(client.objects(resources.replicaSets)).toHaveLength(count);
+      await close();
+    },
+  );
 });

@@ -5,6 +5,7 @@
 // D3. A ReplicaSet that still has or wants pods is never deleted.
 // D4. Pausing, resuming, a new ReplicaSet and new annotations of the current one are each stored before anything else is decided.
 // Source: pkg/controller/deployment/{deployment_controller,sync,recreate}.go.
+import type { Emulation } from "@lenj/component-base/emulation";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import { isSameJSON } from "../../core/canonical-json.js";
 import {
@@ -51,6 +52,7 @@ export interface ObservedDeployment {
   readonly replicaSets: readonly appsv1.ReplicaSet[];
   /** Pods by the UID of their ReplicaSet. */
   readonly podsOf: (replicaSetUID: string) => readonly corev1.Pod[];
+  readonly emulation?: Emulation | undefined;
   readonly nowMs: number;
 }
 
@@ -104,7 +106,10 @@ function startDraft(observed: ObservedDeployment): Draft {
   return {
     ...observed,
     current: found === undefined ? undefined : draftOf(found),
-    old: replicaSets.filter((replicaSet) => replicaSet !== found).map((replicaSet) => draftOf(replicaSet)),
+    old: replicaSets
+      .filter((replicaSet) => replicaSet !== found)
+      .sort(byCreation)
+      .map((replicaSet) => draftOf(replicaSet)),
     conditions: deployment.status?.conditions ?? [],
     revision: deployment.metadata?.annotations?.[REVISION],
   };
@@ -151,7 +156,7 @@ function hasOldPods({ old, podsOf }: Draft): boolean {
 }
 
 function createCurrent(draft: Draft): void {
-  const current = draftOf(newReplicaSet(draft.deployment), true);
+  const current = draftOf(newReplicaSet(draft.deployment, draft.emulation), true);
   draft.current = current;
   applyRevision(current, draft.deployment, nextRevision(draft.old.map((old) => old.object)));
   current.replicas = newReplicaSetSize(draft.deployment, allOf(draft), current);

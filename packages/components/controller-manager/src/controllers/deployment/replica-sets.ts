@@ -1,6 +1,8 @@
 // The ReplicaSets of a Deployment: which is current, their revisions and annotations, and drafts of their next state.
 // Source: pkg/controller/deployment/util/deployment_util.go.
-import { compareStrings } from "@lenj/base";
+import { Quantity } from "@lenj/apimachinery";
+import { attempt, compareStrings } from "@lenj/base";
+import { type Emulation, hasChange } from "@lenj/component-base/emulation";
 import type { appsv1 } from "@lenj/proto/k8s";
 import { isSameJSON } from "../../core/canonical-json.js";
 import { resolveIntOrPercent } from "../../core/int-or-percent.js";
@@ -85,7 +87,23 @@ function fencePosts(deployment: appsv1.Deployment): { surge: number; unavailable
 
 /** Of several with the wanted template the oldest counts, so that all replicas of this controller choose alike. */
 export function findNewReplicaSet(deployment: appsv1.Deployment, replicaSets: readonly appsv1.ReplicaSet[]): appsv1.ReplicaSet | undefined {
-  return [...replicaSets].sort(byCreation).find((replicaSet) => isSameTemplate(replicaSet, deployment));
+  const sorted = [...replicaSets].sort(byCreation);
+  const find = (formOf: (template: object) => unknown): appsv1.ReplicaSet | undefined => {
+    const wanted = formOf(withoutHash(deployment));
+    return sorted.find((replicaSet) => isSameJSON(formOf(withoutHash(replicaSet)), wanted));
+  };
+  return find((template) => template) ?? find(withAmounts);
+}
+
+/** Quantities as numbers: "1Gi" and "1073741824" are one template. */
+function withAmounts(template: object): unknown {
+  const text = JSON.stringify(template, (key, value) => {
+    const amountOf = (given: string): unknown => attempt(() => Quantity.parse(given).toNumber()) ?? given;
+    if (typeof value === "string") return key === "sizeLimit" || key === "divisor" ? amountOf(value) : value;
+    const isList = value && ["limits", "requests", "overhead"].includes(key);
+    return isList ? Object.fromEntries(Object.entries<string>(value).map(([name, given]) => [name, amountOf(given)])) : value;
+  });
+  return JSON.parse(text);
 }
 
 export function byCreation(a: appsv1.ReplicaSet, b: appsv1.ReplicaSet): number {
@@ -96,15 +114,10 @@ function creationKey({ metadata }: appsv1.ReplicaSet): string {
   return `${metadata?.creationTimestamp ?? ""} ${metadata?.name ?? ""}`;
 }
 
-function isSameTemplate(replicaSet: appsv1.ReplicaSet, deployment: appsv1.Deployment): boolean {
-  const { [HASH_LABEL]: _, ...labels } = replicaSet.spec?.template?.metadata?.labels ?? {};
-  const wanted = deployment.spec?.template;
-  const plain = (template: typeof wanted, templateLabels: Record<string, string>) => ({
-    spec: template?.spec,
-    metadata: { ...template?.metadata, labels: templateLabels, creationTimestamp: undefined },
-  });
-  const { [HASH_LABEL]: __, ...wantedLabels } = wanted?.metadata?.labels ?? {};
-  return isSameJSON(plain(replicaSet.spec?.template, labels), plain(wanted, wantedLabels));
+function withoutHash(owner: appsv1.ReplicaSet | appsv1.Deployment): object {
+  const { metadata, spec } = owner.spec?.template ?? {};
+  const { [HASH_LABEL]: _, ...labels } = metadata?.labels ?? {};
+  return { spec, metadata: { ...metadata, labels, creationTimestamp: undefined } };
 }
 
 /** Revisions are 64-bit numbers, which a `number` rounds. */
@@ -122,7 +135,7 @@ export function nextRevision(old: readonly appsv1.ReplicaSet[]): bigint {
 }
 
 /** A ReplicaSet for the current template, with no replicas yet. */
-export function newReplicaSet(deployment: appsv1.Deployment): appsv1.ReplicaSet {
+export function newReplicaSet(deployment: appsv1.Deployment, emulation?: Emulation): appsv1.ReplicaSet {
   const template = deployment.spec?.template ?? {};
   const hash = templateHash(template, deployment.status?.collisionCount ?? 0);
   const labels = { ...template.metadata?.labels, [HASH_LABEL]: hash };
@@ -132,7 +145,7 @@ export function newReplicaSet(deployment: appsv1.Deployment): appsv1.ReplicaSet 
     apiVersion: "apps/v1",
     kind: "ReplicaSet",
     metadata: {
-      name: `${name.slice(0, NAME_LENGTH_MAX - 1 - hash.length)}-${hash}`,
+      name: `${hasChange("replicaSetNamesAreShortened", emulation) ? name.slice(0, NAME_LENGTH_MAX - 1 - hash.length) : name}-${hash}`,
       ...(namespace !== undefined && { namespace }),
       labels,
       ownerReferences: [controllerReference(deployment, DEPLOYMENT_KIND)],

@@ -13,7 +13,7 @@ import { DEPLOYMENT_KIND, findNewReplicaSet, isRolling, REVISION } from "./repli
 import { planRollback } from "./rollback.js";
 import { deadlineSeconds, withCondition } from "./status.js";
 
-export interface ObservedRollout extends Pick<ObservedDeployment, "podsOf" | "nowMs"> {
+export interface ObservedRollout extends Pick<ObservedDeployment, "podsOf" | "emulation" | "nowMs"> {
   readonly object: appsv1.Deployment;
   readonly claims: Claims<appsv1.ReplicaSet>;
   /** The ReplicaSet of this name in the Deployment's namespace, whoever's it is. */
@@ -28,13 +28,13 @@ const selectsAll: Plan = {
 };
 
 export function planRollout(observed: ObservedRollout): Plan {
-  const { object: deployment, claims, podsOf, nowMs } = observed;
+  const { object: deployment, claims, podsOf, emulation, nowMs } = observed;
   if (compileLabelSelector(deployment.spec?.selector).isEverything) return selectsAll;
   const claiming = claimActions(claims, deployment, { kind: DEPLOYMENT_KIND, resource });
   if (claiming.length > 0) return { actions: claiming };
   const rollback = planRollback(deployment, claims.owned);
   if (rollback !== undefined) return rollback;
-  const plan = planDeployment({ deployment, replicaSets: claims.owned, podsOf, nowMs });
+  const plan = planDeployment({ deployment, replicaSets: claims.owned, podsOf, emulation, nowMs });
   // A rolling update whose old ReplicaSet cannot be scaled down still reports its status.
   const isOfOld = ({ action }: ActionFailure): boolean =>
     action.verb === "update" && isRolling(deployment) && findNewReplicaSet(deployment, [action.object as appsv1.ReplicaSet]) === undefined;
@@ -48,7 +48,7 @@ export function planRollout(observed: ObservedRollout): Plan {
 
 function writeFor(action: DeploymentAction): Action {
   const { replicaSet: object, because } = action;
-  if (action.verb === "deleteReplicaSet") return { verb: "delete", resource, object, because, propagationPolicy: "Background" };
+  if (action.verb === "deleteReplicaSet") return { verb: "delete", resource, object, because };
   if (action.verb === "updateReplicaSet")
     return { verb: "update", resource, object, because, report: scalingReport(object, action.previousReplicas) };
   const failed = { reason: "ReplicaSetCreateError", text: `Failed to create new replica set "${object.metadata?.name ?? ""}": ` };

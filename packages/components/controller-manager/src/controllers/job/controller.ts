@@ -20,7 +20,7 @@ const POD_BATCH_MS = 1_000;
 const RETRY_DELAY = { baseMs: 1_000, maxMs: 60_000 } as const;
 
 export function createJobController(context: ControllerContext): Controller {
-  const { client, informers, clock, config } = context;
+  const { client, informers, clock, config, emulation } = context;
   const resource = resources.jobs;
   const jobs = informers.informer<batchv1.Job>(resource);
   const pods = informers.informer<corev1.Pod>(resources.pods);
@@ -28,7 +28,6 @@ export function createJobController(context: ControllerContext): Controller {
   const onReconciled = context.metrics === undefined ? undefined : countJobs(context.metrics, jobs, pods);
   const selectorOf = ({ spec }: batchv1.Job): Selector => compileLabelSelector(spec?.selector);
 
-  const clearsStartTime = isGateOn("MutableSchedulingDirectivesForSuspendedJobs", context.emulation);
   const backoffs = new JobBackoffs();
   jobs.addHandler({ onDelete: (job) => backoffs.forget(job) });
 
@@ -51,7 +50,7 @@ export function createJobController(context: ControllerContext): Controller {
       const { namespace = "", uid = "" } = object.metadata ?? {};
       const candidates = [...podIndex.ofController(uid), ...podIndex.orphansIn(namespace)];
       const claims = await observeClaims(client, { owner: object, resource, selector: selectorOf(object), candidates }, signal);
-      return { object, pods: claims, backoff: backoffs.onPods(object, claims.owned), clearsStartTime, nowMs: clock.wallMs() };
+      return { object, pods: claims, backoff: backoffs.onPods(object, claims.owned), emulation, nowMs: clock.wallMs() };
     },
     plan: planJob,
     ...(onReconciled !== undefined && { onReconciled }),
@@ -82,7 +81,7 @@ export function createJobController(context: ControllerContext): Controller {
   });
 
   function isManagedByOther({ spec }: batchv1.Job): boolean {
-    return ![undefined, "kubernetes.io/job-controller"].includes(spec?.managedBy) && isGateOn("JobManagedBy", context.emulation);
+    return ![undefined, "kubernetes.io/job-controller"].includes(spec?.managedBy) && isGateOn("JobManagedBy", emulation);
   }
 
   function jobOf(pod: corev1.Pod): batchv1.Job | undefined {

@@ -408,3 +408,41 @@ it("runs a job that names another controller if the gate JobManagedBy is off", a
   expect(client.objects(resources.pods)).toHaveLength(1);
   await close();
 });
+
+it.each([
+  [true, "FailureTarget"],
+  [false, "Failed"],
+])("without JobPodReplacementPolicy and with JobManagedBy=%s, a Job with a terminating pod is %s", async (JobManagedBy, type) => {
+  const gates = { JobPodReplacementPolicy: false, JobManagedBy };
+  const { client, pass, close } = await startTestCluster({ controllers: [createJobController], release: "1.33", gates });
+  const template = { ...job().spec?.template, metadata: { finalizers: ["example.com/hold"] } };
+  await client.create(resources.jobs, job({ activeDeadlineSeconds: 5, template }));
+  await pass(10_000);
+  // As it was sent: the test's API server has the default gates.
+  const { status } = (client.calls.findLast(({ subresource }) => subresource === "status")?.object ?? {}) as batchv1.Job;
+  expect([status?.terminating, status?.conditions?.map((condition) => condition.type)]).toEqual([undefined, [type]]);
+  await close();
+});
+
+it("replaces a failed pod whose finalizer cannot be removed", async () => {
+  const { client, pass, close } = await startTestCluster({ controllers: [createJobController] });
+  await client.create(resources.jobs, job());
+  await pass(2_000);
+  const pod = { ...key, name: client.objects(resources.pods)[0]?.metadata?.name ?? "" };
+  await client.patch(resources.pods, pod, { type: "merge", body: { status: { phase: "Failed" } } }, { subresource: "status" });
+  client.onCall = ({ verb, resource }) => {
+    if (verb === "patch" && resource === "pods") throw new ApiError({ code: 403, reason: "Forbidden", message: "denied" });
+  };
+  await pass(60_000);
+  expect(client.objects(resources.pods)).toHaveLength(2);
+  await close();
+});
+
+it("creates no pod without labels for a Job", async () => {
+  const { client, pass, close } = await startTestCluster({ controllers: [createJobController] });
+  const selector = { matchExpressions: [{ key: "app", operator: "DoesNotExist" as const }] };
+  await client.create(resources.jobs, job({ manualSelector: true, selector }));
+  await pass(2_000);
+  expect(client.objects(resources.pods)).toEqual([]);
+  await close();
+});

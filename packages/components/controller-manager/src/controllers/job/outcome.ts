@@ -31,8 +31,8 @@ export function findOutcome(job: batchv1.Job, tally: Tally, nowMs: number): Outc
   const { spec } = job;
   const failure = (reason: string, message: string): Outcome => ({ isSuccess: false, reason, message });
   for (const type of ["SuccessCriteriaMet", "FailureTarget"]) {
-    const { reason = "", message = "" } = findCondition(job, type) ?? {};
-    if (reason !== "") return { isSuccess: type === "SuccessCriteriaMet", reason, message };
+    const found = findCondition(job, type);
+    if (found) return { isSuccess: type === "SuccessCriteriaMet", reason: found.reason ?? "", message: found.message ?? "" };
   }
   for (const pod of spec?.podFailurePolicy === undefined ? [] : tally.pods) {
     const { jobFailure } = isFailed(job, pod) ? judgeFailure(job, pod) : {};
@@ -83,7 +83,8 @@ export function withCondition(
   nowMs: number,
 ): readonly batchv1.JobCondition[] {
   const known = conditions.find(({ type }) => type === next.type);
-  const isSame = known !== undefined && known.status === next.status && known.reason === next.reason && known.message === next.message;
+  const isSame =
+    known !== undefined && known.status === next.status && (known.reason ?? "") === next.reason && (known.message ?? "") === next.message;
   if (isSame || (known === undefined && next.status === "False")) return conditions;
   const at = formatTime(nowMs);
   const condition: batchv1.JobCondition = { ...next, lastProbeTime: at, lastTransitionTime: at };

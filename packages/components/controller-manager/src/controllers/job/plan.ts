@@ -7,10 +7,11 @@
 
 import { formatTime } from "@lenj/apimachinery";
 import { type KubeObject, resources } from "@lenj/client";
+import { type Emulation, isGateOn } from "@lenj/component-base/emulation";
 import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { batchv1, corev1 } from "@lenj/proto/k8s";
 import { type Claims, claimActions } from "../../core/owner.js";
-import { podCreation, podDeletion } from "../../core/pod-reports.js";
+import { lacksLabels, NO_LABELS, podCreation, podDeletion } from "../../core/pod-reports.js";
 import { isPodReady } from "../../core/pod-state.js";
 import { type Accounts, accountsOf } from "./accounts.js";
 import type { Backoff } from "./backoff.js";
@@ -24,8 +25,7 @@ export interface ObservedJob {
   readonly object: batchv1.Job;
   readonly pods: Claims<corev1.Pod>;
   readonly backoff: Backoff;
-  /** Suspending a Job removes its `startTime`. */
-  readonly clearsStartTime: boolean;
+  readonly emulation: Emulation;
   readonly nowMs: number;
 }
 
@@ -36,7 +36,7 @@ interface Decision {
   readonly outcome: Outcome | undefined;
   readonly pods: PodsStep;
   readonly accounts: Accounts;
-  readonly clearsStartTime: boolean;
+  readonly emulation: Emulation;
   readonly nowMs: number;
 }
 
@@ -51,32 +51,36 @@ export function planJob(observed: ObservedJob): Plan {
   const isSpared = (pod: corev1.Pod): boolean => outcome === undefined && isTracked(pod) && !accounts.done.includes(pod);
   const waits = [deadlineInMs(job, nowMs), pods.waitMs].filter((ms) => ms !== undefined);
   const { status, events, end } = nextStatus(decision);
+  const creations = pods.create.map(
+    (indexed): Action => ({
+      verb: "create",
+      resource: resources.pods,
+      object: jobPod(job, indexed),
+      because: pods.because,
+      report: podCreation,
+    }),
+  );
+  const isRefused = creations.some(lacksLabels);
   return {
     actions: [
-      ...accounts.done.map((pod) => letGo(pod, "its termination is recorded in the Job's status")),
+      // A pod that cannot be patched, as when a webhook denies it, does not hold up its successors.
+      ...accounts.done.map((pod): Action => ({ ...letGo(pod, "its termination is recorded in the Job's status"), onFailure: "continue" })),
       // Pods that the job itself does not want are no failures.
       ...pods.remove.filter(isSpared).map((pod) => letGo(pod, pods.because)),
       ...pods.remove.map(
         (object): Action => ({ verb: "delete", resource: resources.pods, object, because: pods.because, report: podDeletion }),
       ),
-      ...pods.create.map(
-        (indexed): Action => ({
-          verb: "create",
-          resource: resources.pods,
-          object: jobPod(job, indexed),
-          because: pods.because,
-          report: podCreation,
-        }),
-      ),
+      ...(isRefused ? [] : creations),
     ],
+    ...(isRefused && { problem: NO_LABELS }),
     events,
     outcomeEvents: end,
-    status: (failure, written) => (failure === undefined ? status : statusAfterFailure(decision, written)),
+    status: (failure, written) => (failure === undefined && !isRefused ? status : statusAfterFailure(decision, written)),
     ...(outcome === undefined && waits.length > 0 && { requeueAfterMs: Math.max(1, Math.min(...waits)) }),
   };
 }
 
-function decide({ object: job, pods: { owned }, backoff, clearsStartTime, nowMs }: ObservedJob): Decision {
+function decide({ object: job, pods: { owned }, backoff, emulation, nowMs }: ObservedJob): Decision {
   const tally = tallyOf(job, owned);
   const isLeaving = job.metadata?.deletionTimestamp !== undefined;
   const early = findOutcome(job, tally, nowMs);
@@ -84,7 +88,7 @@ function decide({ object: job, pods: { owned }, backoff, clearsStartTime, nowMs 
   const running = isLeaving ? idle : planJobPods(job, tally, backoff, nowMs);
   const pods = early === undefined ? running : { ...idle, remove: tally.active, because: `the job has finished: ${early.reason}` };
   const outcome = early ?? findCompletion(job, tally, tally.active.length - pods.remove.length + pods.create.length);
-  return { job, tally, outcome, pods, accounts: accountsOf(job, tally, outcome), clearsStartTime, nowMs };
+  return { job, tally, outcome, pods, accounts: accountsOf(job, tally, outcome), emulation, nowMs };
 }
 
 export function letGo(pod: corev1.Pod, because: string): Action {
@@ -101,7 +105,7 @@ interface NextStatus {
 }
 
 function nextStatus(decision: Decision): NextStatus {
-  const { job, tally, outcome, pods, accounts, nowMs } = decision;
+  const { job, tally, outcome, pods, accounts, emulation, nowMs } = decision;
   const terminating = tally.terminating.length + pods.remove.length;
   const { status: counted, isSettled } = accounts.after;
   const { conditions, startTime, events } = suspensionOf(decision);
@@ -110,16 +114,21 @@ function nextStatus(decision: Decision): NextStatus {
     ...counted,
     active: tally.active.length - pods.remove.length + pods.create.length,
     ready: tally.active.filter((pod) => isPodReady(pod) && !pods.remove.includes(pod)).length,
-    terminating,
+    terminating: reported(terminating, decision),
     startTime,
     conditions: [...conditions],
   };
   if (outcome === undefined) return { status, events, end: [] };
   const { isSuccess, reason, message } = outcome;
   const said = { status: "True", reason, message } as const;
-  const interim = withCondition(conditions, { type: isSuccess ? "SuccessCriteriaMet" : "FailureTarget", ...said }, nowMs);
+  // Without both gates, only a policy has an interim condition, and the final one does not wait for terminating pods.
+  const awaitsPods = isGateOn("JobManagedBy", emulation) || isGateOn("JobPodReplacementPolicy", emulation);
+  const hasInterim = awaitsPods || reason === "PodFailurePolicy" || reason === "SuccessPolicy";
+  const interim = hasInterim
+    ? withCondition(conditions, { type: isSuccess ? "SuccessCriteriaMet" : "FailureTarget", ...said }, nowMs)
+    : conditions;
   // The interim condition and the end of the last pod are stored first: the API server may refuse the final condition.
-  const isBusy = terminating + (job.status?.terminating ?? 0) + (job.status?.active ?? 0) > 0;
+  const isBusy = awaitsPods && terminating + (job.status?.terminating ?? 0) + (job.status?.active ?? 0) > 0;
   if (!isSettled || isBusy || interim !== conditions) return { status: { ...status, conditions: [...interim] }, events, end: [] };
   const final = withCondition(interim, { type: isSuccess ? "Complete" : "Failed", ...said }, nowMs);
   const tooMany = !isIndexed(job) && (counted.succeeded ?? 0) > (job.spec?.completions ?? Number.POSITIVE_INFINITY);
@@ -133,10 +142,13 @@ function nextStatus(decision: Decision): NextStatus {
   };
 }
 
+const reported = (terminating: number, { emulation }: Decision): number | undefined =>
+  isGateOn("JobPodReplacementPolicy", emulation) ? terminating : undefined;
+
 const warning = (reason: string, message: string): PlannedEvent => ({ type: "Warning", reason, message });
 
 /** A pause stops the clock of the deadline, and the end of it starts that anew. */
-function suspensionOf({ job, outcome, clearsStartTime, nowMs }: Decision): {
+function suspensionOf({ job, outcome, emulation, nowMs }: Decision): {
   readonly conditions: readonly batchv1.JobCondition[];
   readonly startTime: string | undefined;
   readonly events: PlannedEvent[];
@@ -149,6 +161,7 @@ function suspensionOf({ job, outcome, clearsStartTime, nowMs }: Decision): {
   const message = `Job ${verb.toLowerCase()}`;
   const conditions = withCondition(known, { type: "Suspended", status: isSuspended ? "True" : "False", reason, message }, nowMs);
   if (conditions === known) return { conditions, startTime, events: [] };
+  const clearsStartTime = isGateOn("MutableSchedulingDirectivesForSuspendedJobs", emulation);
   return {
     conditions,
     startTime: !isSuspended ? formatTime(nowMs) : clearsStartTime ? undefined : startTime,
@@ -166,7 +179,7 @@ function statusAfterFailure(decision: Decision, written: readonly KubeObject[]):
     ...accountsOf(job, tally, undefined).before.status,
     active: tally.active.length + written.filter(({ metadata }) => !known.has(metadata?.uid)).length,
     ready: tally.active.filter(isPodReady).length,
-    terminating: tally.terminating.length,
+    terminating: reported(tally.terminating.length, decision),
     startTime,
     conditions: [...conditions],
   };

@@ -8,7 +8,7 @@ import type { Action, ActionFailure, Plan } from "@lenj/controller-runtime";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import { type Claims, claimActions, type OwnerKind } from "../../core/owner.js";
 import { podFromTemplate } from "../../core/pod-from-template.js";
-import { podCreation, podDeletion } from "../../core/pod-reports.js";
+import { lacksLabels, NO_LABELS, podCreation, podDeletion } from "../../core/pod-reports.js";
 import { isPodActive, nextAvailableInMs } from "../../core/pod-state.js";
 import { planReplicaSet } from "./plan.js";
 import { type ReplicaSetStatusInput, replicaSetStatus } from "./status.js";
@@ -38,9 +38,11 @@ export function planPods(observed: ObservedReplicas): PodsPlan {
   const step = isLeaving ? [] : podActions({ ...observed, activePods });
   // A pod that has ended or is being deleted keeps its owner, whatever its labels are.
   const claiming = claimActions({ ...claims, release: claims.release.filter(isPodActive) }, object, { kind, resource: resources.pods });
+  const refusal = step.some(lacksLabels) ? ({ reason: "FailedCreate", message: NO_LABELS } as const) : undefined;
   return {
-    actions: [...claiming, ...step],
-    status: (failure) => replicaSetStatus({ replicaSet, nowMs, failure: failureOf(failure), activePods, terminatingPods }),
+    actions: [...claiming, ...(refusal ? [] : step)],
+    ...(refusal && { problem: NO_LABELS }),
+    status: (failure) => replicaSetStatus({ replicaSet, nowMs, failure: refusal ?? failureOf(failure), activePods, terminatingPods }),
     requeueAfterMs: nextAvailableInMs(activePods, replicaSet.spec?.minReadySeconds ?? 0, nowMs),
   };
 }

@@ -174,3 +174,27 @@ it.each([
   expect(pods(cluster).map(({ metadata }) => metadata?.name)).toEqual([kept]);
   await cluster.close();
 });
+
+it("creates no pod without labels", async () => {
+  const cluster = await startTestCluster({ controllers: [createReplicaSetController] });
+  const spec = { selector: { matchExpressions: [{ key: "app", operator: "DoesNotExist" }] }, template: { spec: template.spec } };
+  await cluster.client.create(resources.replicaSets, { metadata: key, spec } as KubeObject);
+  await cluster.pass(1_000);
+  expect(pods(cluster)).toEqual([]);
+  expect(cluster.client.objects(resources.replicaSets)).toMatchObject([
+    { status: { conditions: [{ reason: "FailedCreate", message: "unable to create pods, no labels" }] } },
+  ]);
+  await cluster.close();
+});
+
+it("does not count a pod of another namespace that names it as its controller", async () => {
+  const cluster = await startTestCluster({ controllers: [createReplicaSetController] });
+  const spec = { replicas: 0, selector: { matchLabels: { app: "web" } }, template };
+  const { metadata } = await cluster.client.create(resources.replicaSets, { metadata: key, spec } as KubeObject);
+  const ownerReferences = [{ apiVersion: "apps/v1", kind: "ReplicaSet", name: "web", uid: metadata?.uid ?? "", controller: true }];
+  await cluster.client.seed(resources.pods, { metadata: { ...template.metadata, namespace: "default", name: "copy", ownerReferences } });
+  await cluster.client.patch(resources.replicaSets, key, { type: "merge", body: { spec: { replicas: 1 } } });
+  await cluster.pass(1_000);
+  expect(pods(cluster).map((pod) => pod.metadata?.namespace)).toEqual(["default", "shop"]);
+  await cluster.close();
+});
