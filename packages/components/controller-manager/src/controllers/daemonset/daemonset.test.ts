@@ -1,11 +1,14 @@
 import { ApiError, resources } from "@lenj/client";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
+import { revisionData } from "../../core/template-revisions.js";
 import { runPods } from "../../testing/run-pods.js";
 import { startTestCluster, type TestCluster } from "../../testing/test-cluster.js";
 import { createDaemonSetController } from "./controller.js";
 import { daemonPod, fitsOf, nodeOf } from "./daemon-pods.js";
 import { FailedPods } from "./failed-pods.js";
 import type { NodeState } from "./nodes.js";
+import { planDaemonSet } from "./plan.js";
+import { planRevisions } from "./revisions.js";
 import { planUpdate } from "./update.js";
 
 const key = { namespace: "kube-system", name: "agent" };
@@ -324,5 +327,38 @@ describe("a DaemonSet with one node", () => {
     await cluster.client.create(resources.daemonSets, daemonSet());
     await cluster.pass(1_000);
     expect(pods()).toHaveLength(2);
+  });
+});
+
+describe("a DaemonSet's update", () => {
+  const set = daemonSet();
+  const podOn = (nodeName: string, status: "True" | "False"): corev1.Pod => ({
+    metadata: { name: nodeName, labels: { "controller-revision-hash": "old" } },
+    spec: { containers: [], nodeName },
+    status: { conditions: [{ type: "Ready", status }] },
+  });
+
+  it("counts the unready pod of a deleted node as unavailable", () => {
+    const none = { owned: [], adopt: [], release: [] };
+    const { actions = [] } = planDaemonSet({
+      object: set,
+      pods: { ...none, owned: [podOn("a", "True"), podOn("gone", "False")] },
+      revisions: none,
+      nodes: [node("a")],
+      failedDueMs: () => 0,
+      revisionNamed: () => undefined,
+      nowMs: 0,
+    });
+    expect(actions.filter(({ verb }) => verb === "delete").map(({ object }) => object.metadata?.name)).toEqual(["gone"]);
+  });
+
+  it("labels revisions by their names, and gives all pods to the newest of equal ones", () => {
+    const revisions = [1, 2].map((revision) => ({
+      metadata: { name: `r${revision}` },
+      revision,
+      data: revisionData(set.spec?.template ?? {}),
+    }));
+    const { actions } = planRevisions(set, revisions, [podOn("a", "True")], () => undefined);
+    expect(actions.map(({ verb, object }) => `${verb} ${object.metadata?.name}`)).toEqual(["patch r1", "patch r2", "patch a", "delete r1"]);
   });
 });

@@ -55,17 +55,17 @@ export function planDaemonSet(observed: ObservedDaemonSet): Plan {
     failedDueMs: observed.failedDueMs,
     nowMs,
   };
-  const nodes = nodeStates(observed);
+  const { nodes, deleted } = nodeStates(observed);
   const steps = nodes.map((node) => ({ name: node.name, ...planNode(node, rules) }));
-  const isKnown = new Set(observed.nodes.map(({ metadata }) => metadata?.name));
-  const stranded = pods.filter((pod) => !pod.spec?.nodeName && nodeOf(pod) !== undefined && !isKnown.has(nodeOf(pod)));
+  const stranded = deleted.flatMap((node) => node.pods).filter(({ spec }) => !spec?.nodeName);
   const lacking = steps.filter(({ needsPod }) => needsPod).map(({ name }) => name);
   const managing = podActions(set, revisions.hash, {
     create: { nodes: lacking, because: "the node has no pod of the DaemonSet" },
     remove: { pods: [...steps.flatMap(({ surplus }) => surplus), ...stranded], because: "it should not run on the node, or it terminated" },
   });
   const isUpdating = managing.length === 0 && set.spec?.updateStrategy?.type !== "OnDelete";
-  const update = isUpdating ? planUpdate(set, nodes, rules) : { surplus: [], surge: [] };
+  // Until they are collected, the pods of deleted nodes count against maxUnavailable.
+  const update = isUpdating ? planUpdate(set, rules.allowsSurge ? nodes : [...deleted, ...nodes], rules) : { surplus: [], surge: [] };
   const because = "the pod template changed";
   const updating = podActions(set, revisions.hash, { create: { nodes: update.surge, because }, remove: { pods: update.surplus, because } });
   const waits = [...steps.map(({ waitMs }) => waitMs), nextAvailableInMs(pods, rules.minReadySeconds, nowMs)].filter(
@@ -82,7 +82,7 @@ export function planDaemonSet(observed: ObservedDaemonSet): Plan {
   };
 }
 
-function nodeStates({ object: set, nodes, pods }: ObservedDaemonSet): NodeState[] {
+function nodeStates({ object: set, nodes, pods }: ObservedDaemonSet): Record<"nodes" | "deleted", NodeState[]> {
   const fitOf = fitsOf(set);
   const byNode = new Map<string, corev1.Pod[]>();
   for (const pod of pods.owned) {
@@ -90,10 +90,12 @@ function nodeStates({ object: set, nodes, pods }: ObservedDaemonSet): NodeState[
     if (name === undefined || (isPodFinished(pod) && pod.metadata?.deletionTimestamp !== undefined)) continue;
     byNode.set(name, [...(byNode.get(name) ?? []), pod]);
   }
-  return nodes.map((node) => {
+  const states = nodes.map((node) => {
     const name = node.metadata?.name ?? "";
     return { name, fit: fitOf(node), pods: byNode.get(name) ?? [] };
   });
+  for (const { name } of states) byNode.delete(name);
+  return { nodes: states, deleted: [...byNode].map(([name, left]) => ({ name, fit: { shouldRun: false, mayStay: false }, pods: left })) };
 }
 
 function podActions(

@@ -38,20 +38,25 @@ export function planRevisions(
   const number = Math.max(0, ...old.map(({ revision }) => revision)) + 1;
   const used = new Set(pods.map(hashLabelOf));
   const forget = forgetRevisions(old, old.length - (set.spec?.revisionHistoryLimit ?? 10), (revision) => used.has(hashOf(revision)));
+  const labelling = sorted.filter(({ metadata }) => metadata?.labels?.[REVISION_LABEL] === undefined).map(labelled);
   if (current === undefined) {
     const object = newRevision(set, number);
-    return { hash: hashOf(object), actions: createRevision(object, template, revisionNamed), forget };
+    return { hash: hashOf(object), actions: [...labelling, ...createRevision(object, template, revisionNamed)], forget };
   }
   const hash = hashOf(current);
   const renumbering = current.revision < number ? [renumbered(current, number, "the pod template was rolled back to this revision")] : [];
-  return { hash, actions: [...renumbering, ...mergeRevisions(same.slice(0, -1), hash, pods)], forget };
+  return { hash, actions: [...renumbering, ...labelling, ...mergeRevisions(same.slice(0, -1), hash, pods)], forget };
 }
 
-/** Several revisions of one template become one, and their pods go over to it. */
+function labelled(object: appsv1.ControllerRevision): Action {
+  const body = { metadata: { labels: { [REVISION_LABEL]: hashOf(object) } } };
+  return { verb: "patch", type: "merge", resource: resources.controllerRevisions, object, body, because: "it has no hash label" };
+}
+
+/** Several revisions of one template become one. As upstream, all pods go over to it, even those of another template. */
 function mergeRevisions(duplicates: readonly appsv1.ControllerRevision[], hash: string, pods: readonly corev1.Pod[]): Action[] {
   const because = "several revisions hold the current template";
-  const former = new Set(duplicates.map(hashOf));
-  const relabelled = pods.filter((pod) => former.has(hashLabelOf(pod)));
+  const relabelled = duplicates.length === 0 ? [] : pods.filter((pod) => hashLabelOf(pod) !== hash);
   return [
     ...relabelled.map((object): Action => {
       const body = { metadata: { labels: { [REVISION_LABEL]: hash } } };

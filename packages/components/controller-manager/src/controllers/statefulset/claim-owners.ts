@@ -34,11 +34,12 @@ export function isLeavingWithPod(claim: corev1.PersistentVolumeClaim, { set, pod
   return policyOf(set).whenScaled === "Delete" && hasFormerOwner(claim, pod, POD_KIND);
 }
 
-/** Somebody else controls it, so that the policy cannot be followed. */
-export function hasOtherController({ metadata }: corev1.PersistentVolumeClaim, { set, pod }: ClaimedBy): boolean {
+/** Somebody else controls it, or an earlier pod or set of the same name owns it, so that the policy cannot be followed. */
+export function hasOtherController(claim: corev1.PersistentVolumeClaim, { set, pod }: ClaimedBy): boolean {
   const { whenDeleted, whenScaled } = policyOf(set);
   if (whenDeleted !== "Delete" && whenScaled !== "Delete") return false;
-  return (metadata?.ownerReferences ?? []).some(
+  if (hasFormerOwner(claim, set, STATEFUL_SET_KIND) || hasFormerOwner(claim, pod, POD_KIND)) return true;
+  return (claim.metadata?.ownerReferences ?? []).some(
     (reference) => reference.controller === true && !refersTo(reference, set, STATEFUL_SET_KIND) && !refersTo(reference, pod, POD_KIND),
   );
 }

@@ -71,29 +71,30 @@ export function memberPod(
   const name = `${set.metadata?.name ?? ""}-${ordinal}`;
   const named = { ...pod, metadata: { ...pod.metadata, name, labels: { ...pod.metadata?.labels, [REVISION_LABEL]: made.revision } } };
   const spec = { ...pod.spec, hostname: name, subdomain: set.spec?.serviceName ?? "" } as corev1.PodSpec;
-  return withIdentity(set, { ...named, spec });
+  return withClaimVolumes(set, withNameLabels({ ...named, spec }));
 }
 
 /** The pod with the labels and the volumes that its number gives it; the same object when it has them. */
 export function withIdentity(set: appsv1.StatefulSet, pod: corev1.Pod): corev1.Pod {
-  const ordinal = ordinalOf(pod);
-  const { name = "", labels } = pod.metadata ?? {};
-  const claims = claimsOf(set, ordinal);
-  const volumes = pod.spec?.volumes ?? [];
-  const hasClaims = [...claims].every(([volumeName, claim]) =>
-    volumes.some((volume) => volume.name === volumeName && volume.persistentVolumeClaim?.claimName === claim.metadata?.name),
+  const named = pod.metadata?.labels?.[NAME_LABEL] === pod.metadata?.name ? pod : withNameLabels(pod);
+  return hasClaimVolumes(set, pod) ? named : withClaimVolumes(set, named);
+}
+
+export function hasClaimVolumes(set: appsv1.StatefulSet, pod: corev1.Pod): boolean {
+  return [...claimsOf(set, ordinalOf(pod))].every(([name, claim]) =>
+    pod.spec?.volumes?.some((volume) => volume.name === name && volume.persistentVolumeClaim?.claimName === claim.metadata?.name),
   );
-  if (labels?.[NAME_LABEL] === name && hasClaims) return pod;
-  const claimed = [...claims].map(([volumeName, claim]) => ({
-    name: volumeName,
-    persistentVolumeClaim: { claimName: claim.metadata?.name ?? "" },
-  }));
-  return {
-    ...pod,
-    metadata: { ...pod.metadata, labels: { ...labels, [NAME_LABEL]: name, [INDEX_LABEL]: String(ordinal) } },
-    spec: {
-      ...pod.spec,
-      ...(claimed.length + volumes.length > 0 && { volumes: [...claimed, ...volumes.filter(({ name: other }) => !claims.has(other))] }),
-    } as corev1.PodSpec,
-  };
+}
+
+function withNameLabels(pod: corev1.Pod): corev1.Pod {
+  const { name = "", labels } = pod.metadata ?? {};
+  return { ...pod, metadata: { ...pod.metadata, labels: { ...labels, [NAME_LABEL]: name, [INDEX_LABEL]: String(ordinalOf(pod)) } } };
+}
+
+function withClaimVolumes(set: appsv1.StatefulSet, pod: corev1.Pod): corev1.Pod {
+  const claims = claimsOf(set, ordinalOf(pod));
+  if (claims.size === 0) return pod;
+  const claimed = [...claims].map(([name, claim]) => ({ name, persistentVolumeClaim: { claimName: claim.metadata?.name ?? "" } }));
+  const others = (pod.spec?.volumes ?? []).filter(({ name }) => !claims.has(name));
+  return { ...pod, spec: { ...pod.spec, volumes: [...claimed, ...others] } as corev1.PodSpec };
 }

@@ -9,14 +9,24 @@
 
 import { isAlreadyExists, resources } from "@lenj/client";
 import { isPodFinished } from "@lenj/client/object-state";
-import { hasChange } from "@lenj/component-base/emulation";
+import { hasChange, isGateOn } from "@lenj/component-base/emulation";
 import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import { type Claims, claimActions } from "../../core/owner.js";
 import { isPodAvailable, nextAvailableInMs } from "../../core/pod-state.js";
 import { type RevisionNamed, statusWithoutRevision } from "../../core/template-revisions.js";
 import { hasOtherController, isLeavingWithPod, withRightOwners } from "./claim-owners.js";
-import { claimsOf, isWanted, type Member, memberPod, ordinalOf, replicasOf, STATEFUL_SET_KIND, withIdentity } from "./identity.js";
+import {
+  claimsOf,
+  hasClaimVolumes,
+  isWanted,
+  type Member,
+  memberPod,
+  ordinalOf,
+  replicasOf,
+  STATEFUL_SET_KIND,
+  withIdentity,
+} from "./identity.js";
 import { claimCreation, podBlocked, podReport, type Reporter } from "./reports.js";
 import { planRevisions, type SetRevisions } from "./revisions.js";
 import { isRunningAndReady, statefulSetStatus } from "./status.js";
@@ -57,7 +67,8 @@ export function planStatefulSet(observed: ObservedStatefulSet): Plan {
   if (!isLeaving) planMembers(observed, revisions, steps);
   return {
     // As upstream, a set that is being deleted still gets back a revision that the garbage collector has deleted.
-    actions: [...revisions.actions, ...steps.actions, ...revisions.forget],
+    // History is also truncated while pods are refused.
+    actions: [...revisions.actions, ...revisions.forget.map((action): Action => ({ ...action, onFailure: "continue" })), ...steps.actions],
     events: steps.events,
     failureEvents: ({ action, error }) => {
       const pod = steps.waiting.get(action);
@@ -66,7 +77,7 @@ export function planStatefulSet(observed: ObservedStatefulSet): Plan {
     },
     status: (failure) => {
       if (failure !== undefined && revisions.actions.includes(failure.action)) return statusWithoutRevision(set, failure, revisionNamed);
-      const replaced = failure === undefined || revisions.forget.includes(failure.action) ? steps.replaced : 0;
+      const replaced = failure === undefined || !steps.actions.includes(failure.action) ? steps.replaced : 0;
       return statefulSetStatus({ set, pods, current: revisions.current.name, update: revisions.update.name, replaced, emulation, nowMs });
     },
     requeueAfterMs: nextAvailableInMs(pods, set.spec?.minReadySeconds ?? 0, nowMs),
@@ -78,10 +89,12 @@ function planMembers(observed: ObservedStatefulSet, revisions: SetRevisions, ste
   const { object: set, nowMs } = observed;
   const isOrdered = set.spec?.podManagementPolicy !== "Parallel";
   const isAvailable = (pod: corev1.Pod): boolean => isRunningAndReady(pod) && isPodAvailable(pod, set.spec?.minReadySeconds ?? 0, nowMs);
-  const isUnavailable = ({ pod }: Member): boolean => !isAvailable(pod) || pod.metadata?.deletionTimestamp !== undefined;
+  // Before 1.34, minReadySeconds holds up only the sets that work in order.
+  const isHealthy = hasChange("statefulSetUpdatesAwaitAvailability", observed.emulation) ? isAvailable : isRunningAndReady;
+  const isUnavailable = ({ pod }: Member): boolean => !isHealthy(pod) || pod.metadata?.deletionTimestamp !== undefined;
   const members = membersOf(observed, revisions);
   for (const [position, member] of members.entries()) {
-    const isSettled = planMember(observed, member, steps) && !isUnavailable(member);
+    const isSettled = planMember(observed, member, steps) && !isUnavailable(member) && isAvailable(member.pod);
     if (!isSettled && isOrdered) return;
     if (!isOrdered || isSettled) correct(observed, member, steps);
     // Parallel sets work in batches of 1, 2, 4 and so on, and stop after one with a failure.
@@ -100,7 +113,8 @@ function planMembers(observed: ObservedStatefulSet, revisions: SetRevisions, ste
   // Where pods are to be made or deleted first, updating waits for them.
   if (steps.actions.some(({ verb, resource }) => verb !== "update" && resource === resources.pods)) return;
   const replacesUnavailable = !isOrdered && hasChange("parallelUpdatesReplaceUnavailablePods", observed.emulation);
-  const outdated = podsToReplace(set, members, { update: revisions.update.name, isUnavailable, replacesUnavailable });
+  const countsUnavailable = isGateOn("MaxUnavailableStatefulSet", observed.emulation);
+  const outdated = podsToReplace(set, members, { update: revisions.update.name, isUnavailable, countsUnavailable, replacesUnavailable });
   steps.actions.push(...outdated.map((pod) => deletion(observed, pod, "the pod template changed")));
   steps.replaced = outdated.length;
 }
@@ -170,12 +184,15 @@ function planClaims(observed: ObservedStatefulSet, { pod, isNew }: Member, steps
   return problems.length > 1 ? `[${problems.join(", ")}]` : problems[0];
 }
 
-function correct(observed: ObservedStatefulSet, { pod, isNew }: Member, steps: Steps): void {
+function correct(observed: ObservedStatefulSet, member: Member, steps: Steps): void {
+  const { pod, isNew } = member;
   if (isNew || isPodFinished(pod)) return;
   const { object: set } = observed;
   const object = withIdentity(set, pod);
-  // The claims of a pending pod were corrected when they were looked for.
-  const hasNewOwners = pod.status?.phase !== "Pending" && correctClaims(observed, pod, steps);
+  // The claims of a pending pod were created and corrected when they were looked for.
+  const isPending = pod.status?.phase === "Pending";
+  if (!isPending && !hasClaimVolumes(set, pod)) planClaims(observed, member, steps);
+  const hasNewOwners = !isPending && correctClaims(observed, pod, steps);
   if (object === pod && !hasNewOwners) return;
   // Upstream also sends the unchanged pod, and records its event, after it changed only the claims.
   const because = object === pod ? "the owners of its claims changed" : "its labels or volumes do not match its ordinal";

@@ -33,7 +33,6 @@ export interface SetRevisions {
   readonly update: Revision;
   /** Brings about what `update` names. */
   readonly actions: readonly Action[];
-  /** To be done last. */
   readonly forget: readonly Action[];
 }
 

@@ -2,7 +2,7 @@ import { ApiError, resources } from "@lenj/client";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import { revisionData, revisionHash } from "../../core/template-revisions.js";
 import { runPods } from "../../testing/run-pods.js";
-import { startTestCluster, type TestCluster } from "../../testing/test-cluster.js";
+import { startTestCluster, type TestCluster, type TestClusterOptions } from "../../testing/test-cluster.js";
 import { createStatefulSetController } from "./controller.js";
 
 const key = { namespace: "shop", name: "web" };
@@ -48,15 +48,17 @@ async function rounds(cluster: TestCluster, count: number, isHealthy?: (pod: cor
   return seen;
 }
 
-async function start(spec: Partial<appsv1.StatefulSetSpec> = {}): Promise<TestCluster> {
-  const cluster = await startTestCluster({ controllers: [createStatefulSetController] });
+type Version = Pick<TestClusterOptions, "release" | "gates">;
+
+async function start(spec: Partial<appsv1.StatefulSetSpec> = {}, version: Version = {}): Promise<TestCluster> {
+  const cluster = await startTestCluster({ controllers: [createStatefulSetController], ...version });
   await cluster.client.create(resources.statefulSets, statefulSet(spec));
   cluster.writes();
   return cluster;
 }
 
-async function startReady(spec: Partial<appsv1.StatefulSetSpec> = {}): Promise<TestCluster> {
-  const cluster = await start(spec);
+async function startReady(spec: Partial<appsv1.StatefulSetSpec> = {}, version: Version = {}): Promise<TestCluster> {
+  const cluster = await start(spec, version);
   await rounds(cluster, 6);
   return cluster;
 }
@@ -208,11 +210,14 @@ describe("StatefulSet controller", () => {
   });
 
   it("replaces as many at once as may be unavailable, and none of its own accord with OnDelete", async () => {
-    const cluster = await startReady({
-      replicas: 5,
-      podManagementPolicy: "Parallel",
-      updateStrategy: { type: "RollingUpdate", rollingUpdate: { partition: 1, maxUnavailable: "50%" } },
-    });
+    const cluster = await startReady(
+      {
+        replicas: 5,
+        podManagementPolicy: "Parallel",
+        updateStrategy: { type: "RollingUpdate", rollingUpdate: { partition: 1, maxUnavailable: "50%" } },
+      },
+      { gates: { MaxUnavailableStatefulSet: true } },
+    );
     await setImage(cluster, "web:2");
     cluster.writes();
     expect((await rounds(cluster, 1))[0]?.filter((write) => write.startsWith("delete"))).toEqual([
@@ -371,6 +376,90 @@ describe("revisionHash()", () => {
     await setImage(cluster, "web:2");
     await cluster.pass(1_000);
     expect(images(cluster).map(([, image]) => image)).toEqual(["web:2", "web:2", "web:2"]);
+    await cluster.close();
+  });
+});
+
+describe("a StatefulSet", () => {
+  const deletions = (writes: string[][]): string[] => writes.flat().filter((write) => write.startsWith("delete pods"));
+
+  it.each([
+    ["1.33", 3],
+    ["1.34", 1],
+  ])("that is parallel replaces in %s %i pods within minReadySeconds", async (release, count) => {
+    const cluster = await startReady({ podManagementPolicy: "Parallel", minReadySeconds: 600 }, { release });
+    await setImage(cluster, "web:2");
+    expect(deletions(await rounds(cluster, 10))).toHaveLength(count);
+    await cluster.close();
+  });
+
+  it("without rollingUpdate waits for an unavailable pod if MaxUnavailableStatefulSet is on", async () => {
+    const spec = { podManagementPolicy: "Parallel", updateStrategy: { type: "RollingUpdate" } } as const;
+    const cluster = await start(spec, { gates: { MaxUnavailableStatefulSet: true } });
+    await rounds(cluster, 2, ({ metadata }) => metadata?.name !== "web-0");
+    await setImage(cluster, "web:2");
+    expect(deletions(await rounds(cluster, 2))).toEqual([]);
+    await cluster.close();
+  });
+
+  it("truncates its history while its pods are refused", async () => {
+    const cluster = await start({ revisionHistoryLimit: 0, replicas: 0 });
+    cluster.client.onCall = ({ verb, resource }) => {
+      if (verb === "create" && resource === "pods") throw new ApiError({ code: 403, reason: "Forbidden", message: "exceeded quota" });
+    };
+    await change(cluster, { replicas: 1 });
+    for (const image of ["web:2", "web:3", "web:4"]) {
+      await cluster.pass(1_000);
+      await setImage(cluster, image);
+    }
+    await cluster.pass(1_000);
+    expect(
+      revisions(cluster)
+        .map(({ revision }) => revision)
+        .sort(),
+    ).toEqual([1, 4]);
+    await cluster.close();
+  });
+
+  const adopt = async (volumes: corev1.Volume[]): Promise<TestCluster> => {
+    const cluster = await startTestCluster({ controllers: [createStatefulSetController] });
+    const spec = { containers: [{ name: "web", image: "web:1" }], volumes };
+    await cluster.client.create(resources.pods, { metadata: { ...key, name: "web-0", labels: { app: "web" } }, spec } as corev1.Pod);
+    await runPods(cluster.client);
+    const set = statefulSet({ replicas: 1, volumeClaimTemplates: [data], updateStrategy: { type: "OnDelete" } });
+    await cluster.client.create(resources.statefulSets, set);
+    await cluster.pass(1_000);
+    return cluster;
+  };
+
+  it("labels an adopted pod without changing the order of its volumes", async () => {
+    const cluster = await adopt([
+      { name: "cache", emptyDir: {} },
+      { name: "data", persistentVolumeClaim: { claimName: "data-web-0" } },
+    ]);
+    expect(pods(cluster)).toMatchObject([
+      { metadata: { labels: { "apps.kubernetes.io/pod-index": "0" } }, spec: { volumes: [{ name: "cache" }, { name: "data" }] } },
+    ]);
+    await cluster.close();
+  });
+
+  it("creates the PVC of a template that an adopted pod lacks", async () => {
+    const cluster = await adopt([]);
+    expect(claims(cluster)).toMatchObject([{ metadata: { name: "data-web-0" } }]);
+    await cluster.close();
+  });
+
+  it("warns of a PVC that an earlier set of its name owns", async () => {
+    const cluster = await start({
+      replicas: 0,
+      volumeClaimTemplates: [data],
+      persistentVolumeClaimRetentionPolicy: { whenDeleted: "Delete" },
+    });
+    const ownerReferences = [{ apiVersion: "apps/v1", kind: "StatefulSet", name: "web", uid: "earlier", controller: true }];
+    await cluster.client.create(resources.persistentVolumeClaims, { ...data, metadata: { ...key, name: "data-web-0", ownerReferences } });
+    await change(cluster, { replicas: 1 });
+    await cluster.pass(1_000);
+    expect(cluster.client.objects<corev1.Event>(resources.events).map(({ reason }) => reason)).toContain("ConflictingController");
     await cluster.close();
   });
 });

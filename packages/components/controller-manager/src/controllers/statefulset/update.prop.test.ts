@@ -42,7 +42,7 @@ describe("podsToReplace()", () => {
           const twin = pods[Number(metadata?.name?.slice(4))] as Twin;
           return twin.isUnavailable || twin.isLeaving;
         };
-        const chosen = podsToReplace(set, members, { update: "new", isUnavailable }).map(({ metadata }) =>
+        const chosen = podsToReplace(set, members, { update: "new", isUnavailable, countsUnavailable: max !== null }).map(({ metadata }) =>
           Number(metadata?.name?.slice(4)),
         );
         expect(chosen).toEqual(byHand(pods, partition, max ?? undefined));

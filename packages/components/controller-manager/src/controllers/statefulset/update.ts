@@ -9,6 +9,8 @@ export interface UpdateState {
   /** Name of the revision that pods should have. */
   readonly update: string;
   readonly isUnavailable: (member: Member) => boolean;
+  /** The gate MaxUnavailableStatefulSet is on. */
+  readonly countsUnavailable: boolean;
   /** Outdated pods that are unavailable go at once, whatever `maxUnavailable` is. */
   readonly replacesUnavailable?: boolean;
 }
@@ -16,7 +18,7 @@ export interface UpdateState {
 export function podsToReplace(
   set: appsv1.StatefulSet,
   members: readonly Member[],
-  { update, isUnavailable, replacesUnavailable }: UpdateState,
+  { update, isUnavailable, countsUnavailable, replacesUnavailable }: UpdateState,
 ): corev1.Pod[] {
   const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
   if (type === "OnDelete") return [];
@@ -24,7 +26,7 @@ export function podsToReplace(
     pod.metadata?.labels?.[REVISION_LABEL] !== update && pod.metadata?.deletionTimestamp === undefined;
   const candidates = members.slice(rollingUpdate?.partition ?? 0).reverse();
   const { maxUnavailable } = rollingUpdate ?? {};
-  if (maxUnavailable === undefined && replacesUnavailable !== true) {
+  if (!countsUnavailable) {
     // One after another; a pod that does not work anyway may go at once.
     const next = candidates.find((member) => isOutdated(member) || isUnavailable(member));
     return next !== undefined && isOutdated(next) ? [next.pod] : [];
