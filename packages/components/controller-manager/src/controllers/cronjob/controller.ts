@@ -2,6 +2,7 @@
 import { ignoring, untilWall } from "@lenj/base";
 import { isNotFound, objectName, resources } from "@lenj/client";
 import { controllerOf } from "@lenj/client/object-state";
+import { hasChange } from "@lenj/component-base/emulation";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { batchv1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
@@ -22,6 +23,8 @@ export function createCronJobController(context: ControllerContext): Controller 
   const cronJobs = informers.informer<batchv1.CronJob>(resources.cronJobs);
   const jobs = informers.informer<batchv1.Job>(resources.jobs);
   if (context.metrics !== undefined) measureSkew(context.metrics, jobs);
+  // Before 1.37, a CronJob also takes the Jobs of any other controller of its name.
+  const identity = hasChange("cronJobsFindJobsByUID", context.emulation) ? "uid" : "name";
   const loop = defineController(context, {
     apiVersion: "batch/v1",
     kind: "CronJob",
@@ -33,7 +36,8 @@ export function createCronJobController(context: ControllerContext): Controller 
       watch(cronJobs, itself, { predicate: (before, after) => !isRescheduled(before, after) }),
       watch(jobs, (job) => {
         const owner = controllerOf(job);
-        return owner?.kind === "CronJob" ? [objectName({ metadata: { namespace: job.metadata?.namespace, name: owner.name } })] : [];
+        const cronJob = owner?.kind === "CronJob" ? cronJobs.lister.get(job.metadata?.namespace, owner.name) : undefined;
+        return cronJob !== undefined && cronJob.metadata?.uid === owner?.uid ? [objectName(cronJob)] : [];
       }),
     ],
     observe: async (name, signal) => {
@@ -50,7 +54,7 @@ export function createCronJobController(context: ControllerContext): Controller 
           );
       return {
         object,
-        jobs: jobs.lister.list(namespace).filter((job) => controllerOf(job)?.name === object.metadata?.name),
+        jobs: jobs.lister.list(namespace).filter((job) => controllerOf(job)?.[identity] === object.metadata?.[identity]),
         jobNamed: (wanted: string) => jobs.lister.get(namespace, wanted) ?? uncached.get(wanted),
         localZone,
         nowMs: clock.wallMs(),

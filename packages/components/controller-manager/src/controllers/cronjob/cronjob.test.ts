@@ -38,8 +38,8 @@ describe("formatScheduledTime()", () => {
 
 describe("cronjob controller", () => {
   let cluster: TestCluster;
-  const start = async (spec: Partial<batchv1.CronJobSpec> = {}, timeZone = "UTC"): Promise<void> => {
-    cluster = await startTestCluster({ controllers: [createCronJobController], timeZone });
+  const start = async (spec: Partial<batchv1.CronJobSpec> = {}, timeZone = "UTC", release = "1.36"): Promise<void> => {
+    cluster = await startTestCluster({ controllers: [createCronJobController], timeZone, release });
     const template = { spec: { restartPolicy: "Never" as const, containers: [{ name: "main", image: "work:1" }] } };
     await cluster.client.create<batchv1.CronJob>(resources.cronJobs, {
       apiVersion: "batch/v1",
@@ -211,13 +211,33 @@ describe("cronjob controller", () => {
     expect(reasons()).toContain("TooManyMissedTimes");
   });
 
-  it("counts a Job whose controller has its name, whatever that controller is", async () => {
-    await start({ schedule: "@yearly" });
+  it.each([
+    ["1.36", ["UnexpectedJob"]],
+    ["1.37", []],
+  ])("in %s reports %j for a Job of another controller that has its name", async (release, expected) => {
+    await start({ schedule: "@yearly" }, "UTC", release);
     const ownerReferences = [{ apiVersion: "v1", kind: "ConfigMap", name: key.name, uid: "other", controller: true }];
     const template = { spec: { restartPolicy: "Never", containers: [{ name: "main", image: "work:1" }] } };
     await cluster.client.seed(resources.jobs, { metadata: { ...key, ownerReferences }, spec: { template } } as batchv1.Job);
     await cluster.client.patch(resources.cronJobs, key, { type: "merge", body: { spec: { suspend: true } } });
     await cluster.pass(1_000);
-    expect(reasons()).toEqual(["UnexpectedJob"]);
+    expect(reasons()).toEqual(expected);
+  });
+
+  it("does not reconcile for a Job of an earlier CronJob of its name", async () => {
+    await start({ schedule: "@yearly" });
+    const ownerReferences = [{ apiVersion: "batch/v1", kind: "CronJob", name: key.name, uid: "earlier", controller: true }];
+    await cluster.client.seed(resources.jobs, { metadata: { ...key, ownerReferences } });
+    await cluster.pass(1_000);
+    expect(reasons()).toEqual([]);
+  });
+
+  it("deletes an expired Job that is already terminating, which ends its foreground deletion", async () => {
+    await start({ successfulJobsHistoryLimit: 0 });
+    await cluster.pass(MINUTE_MS);
+    const [name = ""] = jobs();
+    await cluster.client.delete(resources.jobs, { ...key, name }, { propagationPolicy: "Foreground" });
+    await finish(name);
+    expect(jobs()).toEqual([]);
   });
 });

@@ -19,7 +19,6 @@ export const SCHEDULED_ANNOTATION = "batch.kubernetes.io/cronjob-scheduled-times
 
 export interface ObservedCronJob {
   readonly object: batchv1.CronJob;
-  /** Those whose controller has its name. As upstream, neither the controller's kind nor its UID matters. */
   readonly jobs: readonly batchv1.Job[];
   /** In its namespace, whoever controls it. */
   readonly jobNamed: (name: string) => batchv1.Job | undefined;
@@ -174,10 +173,7 @@ function oldest(jobs: readonly batchv1.Job[], end: "Complete" | "Failed", limit:
   if (limit === undefined) return [];
   const ended = jobs.filter((job) => endOf(job)?.type === end);
   const rank = ({ status, metadata }: batchv1.Job): string => `${status?.startTime ?? "~"} ${metadata?.name ?? ""}`;
-  return ended
-    .sort((a, b) => (rank(a) < rank(b) ? -1 : 1))
-    .slice(0, Math.max(0, ended.length - limit))
-    .filter(({ metadata }) => metadata?.deletionTimestamp === undefined);
+  return ended.sort((a, b) => (rank(a) < rank(b) ? -1 : 1)).slice(0, Math.max(0, ended.length - limit));
 }
 
 function lastSuccess({ status }: batchv1.CronJob, jobs: readonly batchv1.Job[]): string | undefined {

@@ -173,3 +173,9 @@ it("a change of a pod's labels reconciles only the budgets that select it afterw
   expect(cluster.client.objects<corev1.Event>(resources.events).map(({ reason }) => reason)).toContain("MultiplePodDisruptionBudgets");
   await cluster.close();
 });
+
+it("counts a pod named constructor, and keeps the order of a budget's conditions", () => {
+  const conditions = ["DisruptionAllowed", "Audited"].map((type) => ({ type, status: "True" }));
+  const object = budget({ minAvailable: 0 }, { conditions } as policyv1.PodDisruptionBudgetStatus);
+  expect(statusOf(observe(object, [pod("constructor")]))).toMatchObject({ currentHealthy: 1, conditions });
+});

@@ -39,7 +39,8 @@ export function planBudget(observed: ObservedBudget): Plan {
   const disrupted = disruptedPods(observed);
   events.push(...disrupted.expired.map((pod) => aboutPod(pod, "NotDeleted", notDeletedText(budget))));
   const healthy = pods.filter(
-    (pod) => pod.metadata?.deletionTimestamp === undefined && !((pod.metadata?.name ?? "") in disrupted.awaited) && isPodReady(pod),
+    (pod) =>
+      pod.metadata?.deletionTimestamp === undefined && !Object.hasOwn(disrupted.awaited, pod.metadata?.name ?? "") && isPodReady(pod),
   ).length;
   const allowed = expected.count <= 0 ? 0 : Math.max(0, healthy - expected.healthy);
   const generation = budget.metadata?.generation ?? 0;
@@ -87,13 +88,13 @@ function disruptedPods({ object, pods, nowMs }: ObservedBudget): {
   expired: corev1.Pod[];
   recheckAfterMs: number | undefined;
 } {
-  const promised = object.status?.disruptedPods ?? {};
+  const promised = new Map(Object.entries(object.status?.disruptedPods ?? {}));
   const awaited: Record<string, string> = {};
   const expired: corev1.Pod[] = [];
   let recheckAfterMs: number | undefined;
   for (const pod of pods) {
     const name = pod.metadata?.name ?? "";
-    const since = promised[name];
+    const since = promised.get(name);
     if (since === undefined || pod.metadata?.deletionTimestamp !== undefined) continue;
     const leftMs = Date.parse(since) + DELETION_TIMEOUT_MS - nowMs;
     if (leftMs <= 0) expired.push(pod);
@@ -124,10 +125,8 @@ function withCondition(
   const current = budget.status?.conditions ?? [];
   const before = current.find(({ type }) => type === condition.type);
   const lastTransitionTime = before?.status === condition.status ? before.lastTransitionTime : undefined;
-  return [
-    ...current.filter(({ type }) => type !== condition.type),
-    { ...condition, lastTransitionTime: lastTransitionTime ?? formatTime(nowMs) },
-  ];
+  const next = { ...condition, lastTransitionTime: lastTransitionTime ?? formatTime(nowMs) };
+  return before === undefined ? [...current, next] : current.map((known) => (known === before ? next : known));
 }
 
 function aboutPod(object: corev1.Pod, reason: string, message: string): PlannedEvent {

@@ -1,5 +1,5 @@
 import type { TestServer } from "@lenj/apiserver/testing";
-import { type KubeObject, resources, type ServedResource } from "@lenj/client";
+import { ApiError, type KubeObject, resources, type ServedResource } from "@lenj/client";
 import type { appsv1, corev1, metav1 } from "@lenj/proto/k8s";
 import { startTestCluster, type TestCluster } from "../../testing/test-cluster.js";
 import { testResources } from "../../testing/test-resources.js";
@@ -289,5 +289,30 @@ describe("GC6", () => {
     await pass(1_000);
     expect(left(cluster)).toEqual([0, 0, 0]);
     await cluster.close();
+  });
+
+  it("collects the dependent of an owner that no watch has shown", async () => {
+    const unwatched = (entry: ServedResource): ServedResource => (entry.kind === "Deployment" ? { ...entry, verbs: ["get"] } : entry);
+    const discover = () => ({ ...testResources, resources: testResources.resources.map(unwatched) });
+    const cluster = await startTestCluster({ controllers: [createGarbageCollector], discover });
+    await create(cluster.client, "pods", "a", await cluster.client.create(resources.deployments, deployment));
+    await cluster.pass(1_000);
+    await cluster.client.delete(resources.deployments, key);
+    await cluster.pass(31_000);
+    expect(left(cluster)).toEqual([0, 0, 0]);
+    await cluster.close();
+  });
+
+  it("orphans the other dependents while one cannot be patched", async () => {
+    const { client, pass, close } = await startTestCluster({ controllers: [createGarbageCollector] });
+    const owner = await client.create(resources.deployments, deployment);
+    for (const name of ["a", "b"]) await create(client, "pods", name, owner);
+    client.onCall = ({ verb, name }) => {
+      if (verb === "patch" && name === "a") throw new ApiError({ code: 403, reason: "Forbidden", message: "denied" });
+    };
+    await client.delete(resources.deployments, key, { propagationPolicy: "Orphan" });
+    await pass(1_000);
+    expect(client.objects(resources.pods).map(({ metadata }) => metadata?.ownerReferences?.length ?? 0)).toEqual([1, 0]);
+    await close();
   });
 });

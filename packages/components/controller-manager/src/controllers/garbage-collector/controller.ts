@@ -74,7 +74,7 @@ class GarbageCollector {
     { readonly entry: CatalogEntry; readonly informer: Informer<KubeObject>; readonly sinceMs: number }
   >();
   readonly #recorder: EventRecorder;
-  /** Objects whose owners are of a kind that nobody knew. */
+  /** Objects with an owner that no watch has shown. They are reconciled again at each renewal. */
   readonly #undecided = new Set<string>();
   /** Owners that the api-server did not have. */
   readonly #absent = new Set<string>();
@@ -177,10 +177,9 @@ class GarbageCollector {
       return;
     }
     const states = await this.#ownerStates(node, ownerReferences, call);
-    if (states === undefined) {
+    if (states === undefined || [...states].some(([owner, state]) => state !== "absent" && this.#graph.get(owner) === undefined))
       this.#undecided.add(uid);
-      return;
-    }
+    if (states === undefined) return;
     const dependents = this.#graph.dependentsOf(uid);
     const decision = planCollect(states, dependents.length > 0, finalizers);
     if (decision.verb === "dropOwners") {
@@ -294,12 +293,16 @@ class GarbageCollector {
   }
 
   async #orphanDependents(node: GraphNode, latest: KubeObject, call: Call): Promise<void> {
-    for (const dependent of this.#graph.dependentsOf(node.uid)) {
+    const orphan = async (dependent: GraphNode): Promise<void> => {
       const live = await this.#read(dependent.resource, dependent.namespace, dependent.name, call);
-      if (live?.metadata?.uid !== dependent.uid) continue;
-      const others = (live.metadata.ownerReferences ?? []).filter((owner) => owner.uid !== node.uid);
-      await this.#patchMetadata(dependent, { resourceVersion: live.metadata.resourceVersion, ownerReferences: others }, call);
-    }
+      const { uid, resourceVersion, ownerReferences = [] } = live?.metadata ?? {};
+      const others = ownerReferences.filter((owner) => owner.uid !== node.uid);
+      if (uid === dependent.uid) await this.#patchMetadata(dependent, { resourceVersion, ownerReferences: others }, call);
+    };
+    // One dependent that cannot be patched must not keep the others.
+    const errors: unknown[] = [];
+    for (const dependent of this.#graph.dependentsOf(node.uid)) await orphan(dependent).catch((error: unknown) => errors.push(error));
+    if (errors.length > 0) throw errors[0];
     await this.#removeFinalizer(node, latest, ORPHAN, call);
   }
 

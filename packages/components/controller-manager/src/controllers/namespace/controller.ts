@@ -71,7 +71,7 @@ export function createNamespaceController(context: ControllerContext): Controlle
         throw new PlanProblem(`discovery fails for ${catalog.stale.join(", ")}: repair or delete the APIService`);
       }
       if (outcomes.some((outcome) => outcome.remaining !== undefined)) return { requeueAfterMs: recheckMs, keepsCauses: true };
-      const finalizers = (updated.spec?.finalizers ?? []).filter((finalizer) => finalizer !== FINALIZER);
+      const finalizers = [...new Set(updated.spec?.finalizers)].filter((finalizer) => finalizer !== FINALIZER).sort();
       await client
         .update(resources.namespaces, { ...updated, spec: { ...updated.spec, finalizers } }, { subresource: "finalize", ...call })
         .catch(ignoring(isNotFound));
@@ -96,11 +96,11 @@ export function createNamespaceController(context: ControllerContext): Controlle
       const before = await client.list<KubeObject>(resource, { namespace, ...call });
       if (before.items.length === 0) return {};
       await client.deleteCollection(resource, { namespace }, { propagationPolicy: "Background", ...call }).catch(async (error: unknown) => {
-        if (!isApiError(error) || error.code !== 405) throw error;
+        if (!isUnserved(error)) throw error;
         for (const item of before.items)
           await client
             .delete(resource, { namespace, name: item.metadata?.name ?? "" }, { propagationPolicy: "Background", ...call })
-            .catch(ignoring(isNotFound));
+            .catch(ignoring(isUnserved));
       });
       const { items } = await client.list<KubeObject>(resource, { namespace, ...call });
       const finalizers = new Map<string, number>();
@@ -114,7 +114,7 @@ export function createNamespaceController(context: ControllerContext): Controlle
       return { remaining, failure: `unexpected items still remain in namespace: ${where}` };
     } catch (error) {
       // Not served by this api-server, so nothing can be stored in it.
-      if (isNotFound(error) || (isApiError(error) && error.code === 405)) return {};
+      if (isUnserved(error)) return {};
       return { error, failure: messageOf(error) };
     }
   }
@@ -148,6 +148,8 @@ export function createNamespaceController(context: ControllerContext): Controlle
   });
   return loop;
 }
+
+const isUnserved = (error: unknown): boolean => isNotFound(error) || (isApiError(error) && error.code === 405);
 
 /** Pods went before. */
 function isContent({ group, resource, namespaced, verbs }: CatalogEntry): boolean {

@@ -1,4 +1,4 @@
-import { type ApiClient, resources } from "@lenj/client";
+import { type ApiClient, apiErrorFromBody, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { startTestCluster, type TestCluster } from "../../testing/test-cluster.js";
 import { createNamespaceController } from "./controller.js";
@@ -124,6 +124,18 @@ describe("namespace controller", () => {
     const cluster = await start({ pods: [inShop("Pod", "p")], configMaps: [], secrets: [] }, active);
     await cluster.pass(10_000);
     expect(cluster.client.objects(resources.pods)).toHaveLength(1);
+    await cluster.close();
+  });
+
+  it("deletes one by one where a collection is not found, and sorts the finalizers that remain", async () => {
+    const spec = { finalizers: ["example.com/b", "kubernetes", "example.com/a"] };
+    const cluster = await start({ pods: [], configMaps: [inShop("ConfigMap", "c")], secrets: [] }, { ...ending, spec } as corev1.Namespace);
+    cluster.client.onCall = ({ verb }) => {
+      if (verb.toLowerCase() === "deletecollection") throw apiErrorFromBody(404, "");
+    };
+    await cluster.pass(6_000);
+    expect(cluster.client.objects(resources.configMaps)).toEqual([]);
+    expect(namespaceOf(cluster).spec?.finalizers).toEqual(["example.com/a", "example.com/b"]);
     await cluster.close();
   });
 });

@@ -38,6 +38,8 @@ export function createResourceQuotaController(context: ControllerContext): Contr
       .map(objectName);
   const changesUsage = (resource: GroupVersionResource, before: KubeObject | undefined, after: KubeObject | undefined): boolean => {
     if (before === undefined || after === undefined) return after === undefined;
+    // A Service that only loses a port keeps its node port booked until the next recount.
+    if (resource === resources.services) return (before as corev1.Service).spec?.type !== (after as corev1.Service).spec?.type;
     // These fields decide the scopes.
     const stateOf = (object: KubeObject & { readonly spec?: Scoped; readonly status?: Scoped }): unknown => [
       formatAmounts(quotaRulesOf(resource).usage(object, clock.wallMs())),
@@ -93,7 +95,7 @@ export function createResourceQuotaController(context: ControllerContext): Contr
     const namespace = quota.metadata?.namespace;
     const names = Object.keys(quota.spec?.hard ?? {});
     const { entries } = await context.catalog.read({ maxAgeMs: CATALOG_AGE_MS, signal });
-    const named = entries.filter((entry) => entry.namespaced && entry.verbs.includes("watch") && names.some(quotaRulesOf(entry).counts));
+    const named = entries.filter((entry) => isQuotable(entry) && names.some(quotaRulesOf(entry).counts));
     let counted: Amounts = new Map();
     const unlisted: string[] = [];
     const classes = entries.find((entry) => qualifiedResource(entry) === "deviceclasses.resource.k8s.io");
@@ -143,6 +145,11 @@ export function createResourceQuotaController(context: ControllerContext): Contr
     }),
   });
   return loop;
+}
+
+function isQuotable({ group, resource, namespaced, verbs }: CatalogEntry): boolean {
+  const isEvent = group === "" && resource === "events";
+  return namespaced && !isEvent && ["create", "delete", "list", "watch"].every((verb) => verbs.includes(verb));
 }
 
 function hasMore(before: corev1.ResourceQuota, after: corev1.ResourceQuota): boolean {

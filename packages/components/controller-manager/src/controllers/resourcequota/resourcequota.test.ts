@@ -29,7 +29,7 @@ describe("planQuota()", () => {
 describe("resource quota controller", () => {
   it("counts the devices that claims request, by class", async () => {
     const claims = { group: "resource.k8s.io", version: "v1", resource: "resourceclaims" };
-    const served = { ...claims, kind: "ResourceClaim", namespaced: true, verbs: ["list", "watch"], subresources: [] };
+    const served = { ...claims, kind: "ResourceClaim", namespaced: true, verbs: ["create", "delete", "list", "watch"], subresources: [] };
     const cluster = await startTestCluster({
       controllers: [createResourceQuotaController],
       discover: () => ({ resources: [served], stale: [] }),
@@ -146,5 +146,32 @@ describe("resource quota controller", () => {
     await cluster.pass(2_000);
     expect(status()?.used).toMatchObject({ pods: "0", secrets: "0", "count/deployments.apps": "1" });
     await cluster.close();
+  });
+
+  it("does not count Events", async () => {
+    const served = { ...resources.events, kind: "Event", namespaced: true, verbs: ["create", "delete", "list", "watch"], subresources: [] };
+    const discover = () => ({ resources: [served], stale: [] });
+    const { client, pass, close } = await startTestCluster({ controllers: [createResourceQuotaController], discover });
+    const hard = { "count/events": "1" };
+    await client.seed(resources.resourceQuotas, { metadata: { name: "q", namespace: "shop" }, spec: { hard } });
+    await pass(1_000);
+    expect(client.objects<corev1.ResourceQuota>(resources.resourceQuotas)[0]?.status).toEqual({ hard });
+    await close();
+  });
+
+  it("frees a node port at once only if its Service changes its type", async () => {
+    const { client, pass, close } = await startTestCluster({ controllers: [createResourceQuotaController] });
+    const metadata = { name: "q", namespace: "shop" };
+    const ports = [80, 81].map((port) => ({ name: `p${port}`, port }));
+    await client.create<corev1.Service>(resources.services, { metadata, spec: { type: "NodePort", ports } });
+    await client.seed(resources.resourceQuotas, { metadata, spec: { hard: { "services.nodeports": "9" } } });
+    const usedAfter = async (spec: object): Promise<unknown> => {
+      await pass(2_000);
+      await client.patch(resources.services, metadata, { type: "merge", body: { spec } });
+      await pass(2_000);
+      return client.objects<corev1.ResourceQuota>(resources.resourceQuotas)[0]?.status?.used?.["services.nodeports"];
+    };
+    expect([await usedAfter({ ports: ports.slice(1) }), await usedAfter({ type: "ClusterIP" })]).toEqual(["2", "0"]);
+    await close();
   });
 });
