@@ -128,18 +128,19 @@ export async function startControlPlane(
     };
     return network.client(host, directClient, killed);
   };
+  const common = { ...ports, emulation: { release: kubernetesRelease, gates: ports.featureGates ?? {} } };
   const components = [
     apiServer,
     new Component("controller-manager", ports.clock, (host, killed) =>
       startControllers({
-        ...ports,
+        ...common,
         clock: host.clock,
         client: clientOf("kube-controller-manager", host, killed),
         discovery: { discover: () => network.call(host, (server) => createInProcessDiscovery(server).discover(), { killed }) },
       }),
     ),
     new Component("scheduler", ports.clock, (host, killed) =>
-      startScheduler({ ...ports, clock: host.clock, client: clientOf("kube-scheduler", host, killed) }),
+      startScheduler({ ...common, clock: host.clock, client: clientOf("kube-scheduler", host, killed) }),
     ),
   ];
   for (const component of components) await component.start();

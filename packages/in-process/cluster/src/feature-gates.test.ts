@@ -13,6 +13,20 @@ it.each([
   expect(set.spec?.updateStrategy?.rollingUpdate?.maxUnavailable).toBe(expected);
 });
 
+it("passes the gates to the controllers", async () => {
+  await using cluster = await startCluster({ nodes: 0, featureGates: { MaxUnavailableStatefulSet: true } });
+  const key = { namespace: "default", name: "db" };
+  await cluster.client.create(resources.statefulSets, { metadata: key, spec: { ...spec, replicas: 2, podManagementPolicy: "Parallel" } });
+  await cluster.advance("1s");
+  const uids = async (): Promise<unknown[]> => (await cluster.client.list(resources.pods)).items.map(({ metadata }) => metadata?.uid);
+  const before = await uids();
+  const body = { spec: { template: { metadata: { annotations: { changed: "yes" } } } } };
+  await cluster.client.patch(resources.statefulSets, key, { type: "merge", body });
+  await cluster.advance("1s");
+  // Both pods are unavailable, so none may be replaced.
+  expect([before.length, await uids()]).toEqual([2, before]);
+});
+
 it("refuses a gate that it cannot honour", async () => {
   await expect(startCluster({ featureGates: { GenericWorkload: true } })).rejects.toThrow("GenericWorkload=true is not supported");
 });

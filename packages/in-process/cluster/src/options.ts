@@ -39,7 +39,7 @@ export interface ClusterOptions {
    * administrators, as `client` always is. Default "RBAC".
    */
   readonly authorization?: "AlwaysAllow" | "RBAC";
-  /** Feature gates of the API server, such as `{ MaxUnavailableStatefulSet: true }`. Default: those of upstream. */
+  /** Feature gates of the control plane, such as `{ MaxUnavailableStatefulSet: true }`. Default: those of upstream. */
   readonly featureGates?: Readonly<Record<string, boolean>>;
   /** Receives the log lines of all components. Default: they are discarded. */
   readonly logger?: Logger;
