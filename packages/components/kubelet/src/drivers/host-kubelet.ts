@@ -200,6 +200,10 @@ export async function startKubelet(config: KubeletConfig, dependencies: KubeletD
       return lastListMs === undefined ? undefined : (clock.wallMs() - clock.monotonicMs() + lastListMs) / 1000;
     },
   });
+  if (cgroups !== undefined) {
+    const node = { kind: "Node", apiVersion: "v1", name: nodeName, uid: nodeName };
+    kubelet.podEvents.recorder.event(node, "Normal", "NodeAllocatableEnforced", "Updated Node Allocatable limit across pods");
+  }
   metrics.showVolumes(async () => (await Promise.all(kubelet.pods().map(claimUsage))).flat());
   const close = async (): Promise<void> => {
     await tasks.close();

@@ -224,14 +224,23 @@ describeNeeding(nodeNeeds("lenj"), "drivers beside the kubelet", () => {
     const untilStatus = (wanted: string): Promise<unknown> =>
       node.until(claim, (found) => found?.status?.allocatedResourceStatuses?.["storage"] === wanted);
     await request("9Gi");
+    const resized = { allocatedResources: { storage: "9Gi" }, allocatedResourceStatuses: { storage: "NodeResizePending" } };
+    const requested = await claim();
+    await node.call("updateStatus", "persistentVolumeClaims", { ...requested, status: { ...requested?.status, ...resized } });
     const volume = await node.get<corev1.PersistentVolume>("persistentVolumes", "", "pv9");
     await node.call("update", "persistentVolumes", { ...volume, spec: { ...volume?.spec, capacity: { storage: "9Gi" } } });
     await untilStatus("NodeResizeInProgress");
+    await node.until(claim, (found) => found?.status?.conditions?.[0]?.type === "NodeResizeError");
     await request("5Gi");
     await untilStatus("NodeResizeInfeasible");
     await node.call("delete", "pods", "default", "grows");
     await node.until(inUse, (names) => names.length === 0);
   });
+
+  it("reports in Events what it has enforced and expanded", async () =>
+    expect((await node.list<corev1.Event>("events")).map(({ reason }) => reason)).toEqual(
+      expect.arrayContaining(["NodeAllocatableEnforced", "FileSystemResizeSuccessful", "VolumeResizeFailed"]),
+    ));
 
   it("reads a driver's volume limit again", async () => {
     await node.run("sh", "-c", `echo 3 > ${directory()}/limit`);

@@ -36,6 +36,7 @@ export interface HostRequest {
     | "list"
     | "delete"
     | "update"
+    | "updateStatus"
     | "leave"
     | "restart"
     | "restartAlone"
@@ -139,6 +140,8 @@ const handlers: Record<HostRequest["method"], (...args: never[]) => Promise<unkn
     client.get(resources[gvr] as GroupVersionResource, { namespace, name }).catch(() => undefined),
   list: async (gvr: keyof typeof resources) => (await client.list(resources[gvr] as GroupVersionResource)).items,
   update: (gvr: keyof typeof resources, object: KubeObject) => client.update(resources[gvr] as GroupVersionResource, object),
+  updateStatus: (gvr: keyof typeof resources, object: KubeObject) =>
+    client.update(resources[gvr] as GroupVersionResource, object, { subresource: "status" }),
   delete: (gvr: keyof typeof resources, namespace: string, name: string, grace?: number) =>
     client.delete(resources[gvr] as GroupVersionResource, { namespace, name }, grace === undefined ? {} : { gracePeriodSeconds: grace }),
   run: (program: string, ...args: string[]) =>
