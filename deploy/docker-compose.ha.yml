@@ -286,7 +286,7 @@ services:
     volumes: [credentials:/credentials:ro]
     healthcheck:
       <<: *check
-      test: [CMD, node, deploy/healthy.mjs, https://10.200.0.21:6443/readyz?include=leader]
+      test: [CMD, node, deploy/healthy.mjs, "https://10.200.0.21:6443/readyz?include=leader"]
     cap_add: [NET_ADMIN]
     ports:
       - 127.0.0.1::6443
@@ -339,7 +339,7 @@ services:
     volumes: [credentials:/credentials:ro]
     healthcheck:
       <<: *check
-      test: [CMD, node, deploy/healthy.mjs, https://10.200.0.22:6443/readyz?include=leader]
+      test: [CMD, node, deploy/healthy.mjs, "https://10.200.0.22:6443/readyz?include=leader"]
     cap_add: [NET_ADMIN]
     ports:
       - 127.0.0.1::6443
@@ -392,7 +392,7 @@ services:
     volumes: [credentials:/credentials:ro]
     healthcheck:
       <<: *check
-      test: [CMD, node, deploy/healthy.mjs, https://10.200.0.23:6443/readyz?include=leader]
+      test: [CMD, node, deploy/healthy.mjs, "https://10.200.0.23:6443/readyz?include=leader"]
     cap_add: [NET_ADMIN]
     ports:
       - 127.0.0.1::6443
@@ -421,7 +421,7 @@ services:
     volumes: [credentials:/credentials:ro]
     healthcheck:
       <<: *check
-      test: [CMD, node, deploy/healthy.mjs, https://10.200.0.20:6443/readyz?include=leader]
+      test: [CMD, node, deploy/healthy.mjs, "https://10.200.0.20:6443/readyz?include=leader"]
     ports:
       - 127.0.0.1:${LENJ_PORT:-6443}:6443
       - 127.0.0.1:${LENJ_GRPC_PORT:-6444}:6444
@@ -447,7 +447,7 @@ services:
     volumes: [credentials:/credentials:ro]
     healthcheck:
       <<: *check
-      test: [CMD, node, deploy/healthy.mjs, https://10.200.0.31:10259/readyz?include=leader]
+      test: [CMD, node, deploy/healthy.mjs, "https://10.200.0.31:10259/readyz?include=leader"]
 
   controller-manager:
     <<: *lenj
@@ -481,7 +481,7 @@ services:
     volumes: [credentials:/credentials:ro, claims:/claims]
     healthcheck:
       <<: *check
-      test: [CMD, node, deploy/healthy.mjs, https://10.200.0.41:10257/readyz?include=leader]
+      test: [CMD, node, deploy/healthy.mjs, "https://10.200.0.41:10257/readyz?include=leader"]
 
   dns:
     <<: *lenj

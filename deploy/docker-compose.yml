@@ -285,7 +285,7 @@ services:
     volumes: [credentials:/credentials:ro]
     healthcheck:
       <<: *check
-      test: [CMD, node, deploy/healthy.mjs, https://10.200.0.21:6443/readyz?include=leader]
+      test: [CMD, node, deploy/healthy.mjs, "https://10.200.0.21:6443/readyz?include=leader"]
     cap_add: [NET_ADMIN]
     ports:
       - 127.0.0.1:${LENJ_PORT:-6443}:6443
@@ -312,7 +312,7 @@ services:
     volumes: [credentials:/credentials:ro]
     healthcheck:
       <<: *check
-      test: [CMD, node, deploy/healthy.mjs, https://10.200.0.31:10259/readyz?include=leader]
+      test: [CMD, node, deploy/healthy.mjs, "https://10.200.0.31:10259/readyz?include=leader"]
 
   controller-manager:
     <<: *lenj
@@ -346,7 +346,7 @@ services:
     volumes: [credentials:/credentials:ro, claims:/claims]
     healthcheck:
       <<: *check
-      test: [CMD, node, deploy/healthy.mjs, https://10.200.0.41:10257/readyz?include=leader]
+      test: [CMD, node, deploy/healthy.mjs, "https://10.200.0.41:10257/readyz?include=leader"]
 
   dns:
     <<: *lenj

@@ -49,6 +49,10 @@ function formatComposeFile(settings: ComposeSettings, header: string): string {
       const isLong = isScalar(parent.key) && ["command", "environment", "ports"].includes(String(parent.key.value));
       node.flow = path.length > 4 && !isLong && JSON.stringify(node.toJS(document)).length < 90;
     },
+    // Within brackets, go-yaml ends a plain scalar at a question mark.
+    Scalar: (_, node) => {
+      if (String(node.value).includes("?")) node.type ??= "QUOTE_DOUBLE";
+    },
   });
   return document.toString({ lineWidth: 0, flowCollectionPadding: false });
 }
