@@ -1,4 +1,4 @@
-import { compile, createEnvironment, createLibrary, dynType } from "./index.js";
+import { compile, createEnvironment, createLibrary, dynType, toData } from "./index.js";
 
 const environment = createEnvironment(createLibrary(), { variables: { x: dynType } });
 
@@ -46,3 +46,7 @@ it.each<[string, unknown, unknown]>([
   ["optional.ofNonZeroValue(x.?a).hasValue()", {}, true],
   ["type(x) == kubernetes.URL", 1, expect.stringContaining("undeclared reference to 'kubernetes'")],
 ])("%s with %j", (source, x, expected) => expect(run(source, x)).toEqual(expected));
+
+it("writes a short duration as JSON without an exponent", () => {
+  expect(toData(compile("duration('1ns')", environment).evaluate({}).value ?? null)).toBe("0.000000001s");
+});

@@ -1,6 +1,6 @@
 // Values as JSON data, for those who go on with what an expression gave.
 import { CelError } from "./errors.js";
-import { formatTimestamp } from "./library/time.js";
+import { formatDuration, formatTimestamp } from "./library/time.js";
 import { UInt } from "./numbers.js";
 import { DurationValue, ListValue, MapValue, OptionalValue, TimestampValue, typeOf, type Value } from "./values.js";
 
@@ -14,7 +14,7 @@ export function toData(value: Value): unknown {
   if (value instanceof Uint8Array) return btoa(String.fromCharCode(...value));
   if (value instanceof ListValue) return [...value].map(toData);
   if (value instanceof TimestampValue) return formatTimestamp(value);
-  if (value instanceof DurationValue) return `${Number(value.nanoseconds) / 1e9}s`;
+  if (value instanceof DurationValue) return formatDuration(value);
   if (value instanceof OptionalValue) return value.value === undefined ? null : toData(value.value);
   if (!(value instanceof MapValue)) throw new CelError(`${typeOf(value).name} has no JSON form`);
   return Object.fromEntries([...value.keys()].map((key) => [String(toData(key)), toData(value.get(key) as Value)]));
