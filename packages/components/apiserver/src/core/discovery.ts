@@ -152,7 +152,8 @@ function legacySubresource(declaration: ResourceDeclaration, subresource: Subres
 }
 
 const customVerbs: readonly Verb[] = ["delete", "deletecollection", "get", "list", "patch", "create", "update", "watch"];
-const verbsOf = ({ definition, verbs }: ResourceDeclaration): readonly Verb[] => (definition === undefined ? sorted(verbs) : customVerbs);
+export const verbsOf = ({ definition, verbs }: ResourceDeclaration): readonly Verb[] =>
+  definition === undefined ? sorted(verbs) : customVerbs;
 
 function sorted(verbs: readonly Verb[]): Verb[] {
   return [...verbs].sort();

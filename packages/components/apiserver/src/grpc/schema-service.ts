@@ -1,9 +1,11 @@
 // lenj.api.v1.SchemaService: discovery, and the conversion of manifests, so that no client needs the JSON mapping of Kubernetes' protobuf.
+
 import { isJSONObject, type KubernetesObject, newBadRequest, parseAPIVersion } from "@lenj/apimachinery";
 import { stringifyExactJSON } from "@lenj/apimachinery/schema";
 import type { UnaryHandler } from "@lenj/grpc";
 import type { DecodeRequest, DecodeResponse, DiscoverRequest, DiscoverResponse } from "@lenj/proto/lenj";
 import { yamlDocumentsOf } from "../core/codec.js";
+import { verbsOf } from "../core/discovery.js";
 import type { HandlerContext } from "../handlers/handler-context.js";
 import type { Pipeline } from "../request/pipeline.js";
 import { bodyLimitBytes } from "../rest/request-body.js";
@@ -19,11 +21,11 @@ export function createSchemaService(context: HandlerContext, pipeline: Pipeline)
   const server = new CallServer(context, pipeline);
   return {
     discover: server.nonResource("/apis", () => ({
-      resources: context.resources().all.map(({ declaration: { gvk, plural, scope, verbs, subresources } }) => ({
+      resources: context.resources().all.map(({ declaration, declaration: { gvk, plural, scope, subresources } }) => ({
         ...gvk,
         resource: plural,
         namespaced: scope === "Namespaced",
-        verbs: [...verbs],
+        verbs: [...verbsOf(declaration)],
         subresources: subresources.map(({ name }) => name),
       })),
     })),

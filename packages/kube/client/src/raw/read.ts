@@ -3,10 +3,10 @@ import { type Discovery, type GroupDiscoveryList, parseDiscovery } from "../disc
 import { readError } from "./response-error.js";
 import { type RawRequest, type RawResponse, type RawTransport, readBody } from "./transport.js";
 
-/** Rejects with an ApiError unless the status is 200. */
+/** Rejects with an ApiError unless the status is 200, or 204 as for the log of a pod without a node. */
 export async function getRaw(transport: RawTransport, request: Omit<RawRequest, "method">): Promise<RawResponse> {
   const response = await transport.request({ ...request, method: "GET" });
-  if (response.status !== 200) throw await readError(response);
+  if (response.status !== 200 && response.status !== 204) throw await readError(response);
   return response;
 }
 
