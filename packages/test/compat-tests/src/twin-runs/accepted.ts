@@ -14,8 +14,8 @@ export const accepted: readonly Accepted[] = [
   { kind: /^Table\.columnDefinitions\.description: differs/, row: "Discovery, OpenAPI and responses have" },
   // Such as a change to ExternalName of a Service that was created through its status, and so has no cluster IP.
   { kind: /^response (PUT|PATCH) \*\.code: 0 upstream/, row: "panics" },
-  // Older releases are compared for what they accept. Their rejections are worded, and their custom resources decoded, as in 1.36.
-  { kind: /^Status Invalid\.details\.causes\./, row: "Discovery, OpenAPI and responses have", before: "1.36" },
+  // The causes of an older release's rejections are worded, and its custom resources decoded, as in 1.36.
+  { kind: /^Status Invalid\.details\.causes reworded\./, row: "Discovery, OpenAPI and responses have", before: "1.36" },
   { kind: /^audit object\.metadata\.creationTimestamp: only upstream/, row: "Discovery, OpenAPI and responses have", before: "1.34" },
 ];
 

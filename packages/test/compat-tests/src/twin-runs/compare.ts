@@ -68,10 +68,21 @@ function* leavesOf(upstream: unknown, lenj: unknown, path: readonly string[], ki
     const base = isStatus ? `Status ${reason ?? "Success"}` : isObject ? objectKind.replace(/List$/, "") : kind;
     if (leading !== undefined)
       yield { kind: `${base}.${leading}: ${contrastOf(leading, String(upstream[leading]), String(lenj[leading]))}`, path, upstream, lenj };
-    else for (const key of keysOf(upstream, lenj)) yield* leavesOf(upstream[key], lenj[key], [...path, key], `${base}.${key}`);
+    else
+      for (const key of keysOf(upstream, lenj)) {
+        const note = path.at(-1) === "causes" && isReworded(key, upstream, lenj) ? " reworded" : "";
+        yield* leavesOf(upstream[key], lenj[key], [...path, key], `${base}${note}.${key}`);
+      }
   } else {
     yield { kind: `${generalize(kind, path)}: ${formOf(upstream, lenj)}`, path, upstream, lenj };
   }
+}
+
+/** Whether each side has a cause of this one's field and type that the other words differently. A cause reads "FIELD TYPE MESSAGE". */
+function isReworded(cause: string, upstream: Fields, lenj: Fields): boolean {
+  const head = /^.*? FieldValue\w+ /.exec(cause)?.[0] ?? cause;
+  const hasOwnWords = (one: Fields, other: Fields): boolean => Object.keys(one).some((text) => text.startsWith(head) && !(text in other));
+  return hasOwnWords(upstream, lenj) && hasOwnWords(lenj, upstream);
 }
 
 function generalize(kind: string, [channel = ""]: readonly string[]): string {

@@ -28,9 +28,20 @@ it("has one row in the table of differences for each accepted difference", () =>
   expect(named.filter((row) => rows.filter((line) => line.includes(row)).length !== 1)).toEqual([]);
 });
 
-it("accepts other causes of a rejection only from older releases", () => {
-  const difference = { kind: "Status Invalid.details.causes.spec: only upstream", step: 0, path: [], upstream: true, lenj: undefined };
-  expect(["1.35", "1.36"].map((release) => isAccepted(difference, release))).toEqual([true, false]);
+it.each([
+  ["1.35", ["spec.a FieldValueInvalid old words"], true],
+  ["1.36", ["spec.a FieldValueInvalid old words"], false],
+  ["1.35", ["spec.b FieldValueInvalid new words"], false],
+  ["1.35", ["spec.a FieldValueForbidden new words"], false],
+  ["1.35", ["spec.a FieldValueInvalid new words", "spec.a FieldValueInvalid more words"], false],
+])("accepts only other words for a cause, and only from older releases: %s %j", (release, theirs, expected) => {
+  const rejected = (causes: string[]) => [
+    {
+      response: { body: { kind: "Status", reason: "Invalid", details: { causes: Object.fromEntries(causes.map((one) => [one, true])) } } },
+    },
+  ];
+  const differences = compare({ name: "", setup: [], operations: [] }, rejected(theirs), rejected(["spec.a FieldValueInvalid new words"]));
+  expect(differences.every((difference) => isAccepted(difference, release))).toBe(expected);
 });
 
 it("generates the same plain data from a seed, and from a scenario's name", () => {
