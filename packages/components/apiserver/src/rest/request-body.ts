@@ -1,4 +1,5 @@
 // Reads the body and the options of a REST request.
+
 import {
   type DeleteOptions,
   isJSONObject,
@@ -8,6 +9,7 @@ import {
   newUnsupportedMediaType,
   queryBoolean,
 } from "@lenj/apimachinery";
+import { hasChange } from "@lenj/component-base/emulation";
 import { parseInteger } from "../core/list-options.js";
 import { bodyEncoding } from "../core/media-type.js";
 import type { RequestBody } from "../handlers/body.js";
@@ -46,8 +48,9 @@ export async function readDeleteOptions(context: HandlerContext, exchange: Excha
     try {
       ({ object } = context.codec.decode(body, encoding, { group: "", version: "v1", kind: "DeleteOptions" }, parsed));
     } catch (error) {
-      // 1.33 and 1.34 have no status for options that they cannot decode.
-      throw context.release < "1.35" && isStatusError(error, "BadRequest") ? newPlainError(error.message) : error;
+      throw !hasChange("undecodableOptionsAreBadRequests", context) && isStatusError(error, "BadRequest")
+        ? newPlainError(error.message)
+        : error;
     }
     if (!isJSONObject(object)) throw newBadRequest("DeleteOptions must be an object");
     call.audit.requestObject(() => ({ ...object, apiVersion: "meta.k8s.io/__internal" }));
