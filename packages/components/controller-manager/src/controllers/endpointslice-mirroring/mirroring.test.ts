@@ -36,6 +36,11 @@ describe("planMirror()", () => {
     expect(actions).toMatchObject([{ object: { endpoints: [{ conditions: { ready: false } }] } }]);
   });
 
+  it("writes an address in the canonical form that a slice needs", () => {
+    const { actions } = plan(endpoints([subset(["FD00:0::1"], 80)]));
+    expect(actions).toMatchObject([{ object: { endpoints: [{ addresses: ["fd00::1"] }] } }]);
+  });
+
   it("says what it leaves out", () => {
     const { events, actions } = plan(endpoints([subset(["10.0.0.1", "10.0.0.2", "10.0.0.300"], 80)]), [], 1);
     expect(events?.map(({ reason }) => reason)).toEqual(["InvalidIPAddress", "TooManyAddressesToMirror"]);

@@ -3,6 +3,7 @@
 // EM1. One slice for each address type and list of ports; addresses beyond the limit are left out, and an event says so.
 // EM2. The subsets are repacked first, so each port is in one slice of an address type. Ready addresses are mirrored first.
 // Source: pkg/controller/endpointslicemirroring, pkg/api/v1/endpoints RepackSubsets.
+import { standardIP } from "@lenj/api/addresses";
 import { parseIP } from "@lenj/base";
 import { resources } from "@lenj/client";
 import { controllerOf } from "@lenj/client/object-state";
@@ -89,7 +90,7 @@ function slicePort({ name, port, protocol, appProtocol }: corev1.EndpointPort): 
 
 function endpointOf({ ip, hostname, nodeName, targetRef }: corev1.EndpointAddress, ready: boolean): discoveryv1.Endpoint {
   return {
-    addresses: [ip],
+    addresses: [standardIP(ip) ?? ip],
     conditions: { ready },
     ...(hostname && { hostname }),
     ...(nodeName && { nodeName }),

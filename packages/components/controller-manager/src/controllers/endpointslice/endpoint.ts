@@ -1,4 +1,5 @@
 // One pod as an endpoint of a Service. Source: staging/endpointslice/utils.go, pkg/controller/util/endpoint.
+import { standardIP } from "@lenj/api/addresses";
 import { defined } from "@lenj/base";
 import { isPodFinished, lastingContainers } from "@lenj/client/object-state";
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
@@ -35,7 +36,7 @@ export function endpointFor(
   const hints = isReady ? hintsFor(service.spec?.trafficDistribution, nodeName, zone) : undefined;
   const { name = "", namespace = "", uid = "" } = pod.metadata ?? {};
   return {
-    addresses: [address],
+    addresses: [standardIP(address) ?? address],
     conditions: {
       ready: isReady,
       serving: isServing,
