@@ -29,6 +29,8 @@ export const ruleGates = {
   InPlacePodVerticalScalingInitContainers: true,
   /** A Job may name its controller, and the transitions of its status are validated. */
   JobManagedBy: true,
+  /** A Job has a default `podReplacementPolicy`. */
+  JobPodReplacementPolicy: true,
   /** Names of admission objects that end in ".static.k8s.io" are rejected, instead of getting a warning. */
   ManifestBasedAdmissionControlConfig: false,
   /** The `matchLabelKeys` of a spread constraint are merged into its selector. */
@@ -69,16 +71,22 @@ export const ruleGates = {
 const changes = {
   appArmorFieldsWithoutAnnotations: "1.34",
   autoscalerTargetNeedsGroup: "1.34",
+  csrVerdictsConflictAsAList: "1.34",
   cronJobDefaultsConditionPatterns: "1.34",
   headlessServiceWarnings: "1.34",
   memoryLimitsMayShrink: "1.34",
   restartPolicyOfAnyContainer: "1.34",
   statefulSetValidatesTemplates: "1.34",
   userNamespacesExcludeDevices: "1.34",
+  definitionsWarnOfFormats: "1.34",
   deviceTaintEffectNone: "1.35",
   initRestartRulesNeedPolicy: "1.35",
+  nameFormatsAreKnown: "1.35",
+  podResizeNamesItsGate: "1.35",
   preferCloseIsDeprecated: "1.35",
+  tolerationsKnowComparisons: "1.35",
   externalIPsAreDeprecated: "1.36",
+  ingressClassShowsDefault: "1.36",
   initContainersResizeWithoutRestart: "1.36",
   nonStandardAddressesAreInvalid: "1.36",
   staticAdmissionNamesAreReserved: "1.36",
@@ -128,6 +136,7 @@ export function withFeatures(
     validateName: bind(declaration.validateName),
     defaults: bind(declaration.defaults),
     strategy: bindAll(declaration.strategy),
+    table: bindAll(declaration.table),
     subresources: declaration.subresources.map((one) => (one.strategy ? { ...one, strategy: bindAll(one.strategy) } : one)),
   }));
 }

@@ -92,10 +92,10 @@ export function addressWarnings(value: string | undefined, path: FieldPath): str
 /** Where a service's traffic may go: no address that means the machine or its own network. Source: pkg/apis/core/validation ValidateEndpointIP. */
 export function checkEndpointIP(value: string, path: FieldPath): FieldError[] {
   const errors = checkIP(value, path);
-  if (errors.length > 0) return errors;
-  const address = standardIP(value) ?? value;
+  const address = standardIP(value);
+  if (address === undefined) return [...errors, invalid(path, value, "must be a valid IP address")];
   const range = reservedRanges.find(([pattern]) => pattern.test(address));
-  return range === undefined ? [] : [invalid(path, value, range[1].replace("%", value))];
+  return range === undefined ? errors : [...errors, invalid(path, value, range[1].replace("%", value))];
 }
 
 const reservedRanges: readonly (readonly [RegExp, string])[] = [

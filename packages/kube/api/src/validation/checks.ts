@@ -68,6 +68,12 @@ export function checkNonNegativeQuantity(text: string, path: FieldPath): FieldEr
   return Quantity.parse(text).sign() < 0 ? [invalid(path, text, "must be greater than or equal to 0")] : [];
 }
 
+/** The same rule as volumes and their claims word it. */
+export function checkBasicQuantity(text: string, path: FieldPath): FieldError[] {
+  const value = Math.floor(Quantity.parse(text).milliValue() / 1000);
+  return value < 0 ? [invalid(path, value, "must be a valid resource quantity")] : [];
+}
+
 /** Neither absolute nor with a `..` step. */
 export function checkLocalDescendingPath(value: string, path: FieldPath): FieldError[] {
   const errors = value.startsWith("/") ? [invalid(path, value, "must be a relative path")] : [];
@@ -138,3 +144,9 @@ export function checkTemplateMetadata({ labels, annotations, ...rest }: metav1.O
     ...Object.keys(rest).map((field) => forbidden(path.child(field), "cannot be set")),
   ];
 }
+
+/** For a value that is too large to quote. */
+export const invalidUnquoted = (path: FieldPath, detail: string): FieldError => ({
+  ...invalid(path, "", detail),
+  body: `Invalid value: ${detail}`,
+});

@@ -22,6 +22,13 @@ export function checkWebhookURL(text: string, path: FieldPath): FieldError[] {
     const why = `parse ${JSON.stringify(text)}: invalid port ${JSON.stringify(`:${port}`)} after host`;
     return [required(path, `url must be a valid URL: ${why}${form}`)];
   }
+  const stray = /[ \\^`{|}]/.exec(host)?.[0];
+  const escaped = /%(?![0-9a-f]{2}).{0,2}/is.exec(beforeQuery)?.[0];
+  if (stray !== undefined || escaped !== undefined) {
+    const why =
+      stray === undefined ? `invalid URL escape ${JSON.stringify(escaped)}` : `invalid character ${JSON.stringify(stray)} in host name`;
+    return [required(path, `url must be a valid URL: parse ${JSON.stringify(text)}: ${why}${form}`)];
+  }
   const errors: FieldError[] = [];
   if (scheme.toLowerCase() !== "https") errors.push(invalid(path, scheme, `'https' is the only allowed URL scheme${form}`));
   if (host === "") errors.push(invalid(path, "", `host must be specified${form}`));

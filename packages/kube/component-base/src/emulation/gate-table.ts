@@ -147,7 +147,7 @@ InterPodAffinityHostnameFastPath ....0 internal
 InTreePluginPortworxUnregister 000.. off
 JobBackoffLimitPerIndex TTTTT on
 JobManagedBy 11TTT both
-JobPodReplacementPolicy 1TTTT on
+JobPodReplacementPolicy 1TTTT both
 JobSuccessPolicy TTTTT on
 KMSv1 00000 off
 KubeletAllocatedPodsEndpoint ....0 off

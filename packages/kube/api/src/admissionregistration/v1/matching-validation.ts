@@ -50,7 +50,8 @@ function checkResources(names: readonly string[], path: FieldPath): FieldError[]
     if (subresource === "*" || resource === "*") wholes.add(text);
   }
   if (names.length > 1 && names.includes("*/*")) errors.push(invalid(path, names, "if '*/*' is present, must not specify other resources"));
-  if (names.includes("*") && names.some((name) => name !== "*" && name !== "" && !name.includes("/")))
+  // Upstream looks only at the last of the resources without a subresource.
+  if (names.includes("*") && names.findLast((name) => name !== "" && !name.includes("/")) !== "*")
     errors.push(invalid(path, names, "if '*' is present, must not specify other resources without subresources"));
   return errors;
 }

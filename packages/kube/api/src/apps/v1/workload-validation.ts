@@ -48,7 +48,8 @@ export function validateSelectorAndTemplate(spec: Replicated, path: FieldPath, n
       errors.push(invalid(at.child("metadata", "labels"), template.metadata?.labels, "`selector` does not match template `labels`"));
     }
   } catch {
-    if (!isDaemonSet) return [...errors, invalid(path.child("selector"), selector, "invalid label selector")];
+    if (!isDaemonSet)
+      return [...errors, invalid(path.child("selector"), selector, names.runner === "StatefulSet" ? "" : "invalid label selector")];
   }
   const checksSpec = names.runner !== "StatefulSet" || hasFeature("statefulSetValidatesTemplates");
   errors.push(...(checksSpec ? validatePodTemplate : validateTemplateMetadata)(template, at));

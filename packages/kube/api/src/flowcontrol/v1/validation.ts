@@ -170,7 +170,9 @@ export function validatePriorityLevel({ metadata, spec }: flowcontrolv1.Priority
   const [limitedPath, exemptPath] = [root.child("limited"), root.child("exempt")];
   const isExempt = type === "Exempt";
   const { name = "" } = metadata ?? {};
+  const retired = "flowcontrol.k8s.io/v1beta3-preserve-zero-concurrency-shares";
   return [
+    ...(metadata?.annotations?.[retired] === undefined ? [] : [forbidden("metadata.annotations", `annotation '${retired}' is forbidden`)]),
     ...(isExempt === (name === "exempt") ? [] : [invalid(root.child("type"), type, "must be 'Exempt' if and only if `name` is 'exempt'")]),
     ...checkOneOf(type, root.child("type"), ["Exempt", "Limited"]),
     ...(isExempt && limited !== undefined ? [forbidden(limitedPath, "must be nil if the type is not Limited")] : []),

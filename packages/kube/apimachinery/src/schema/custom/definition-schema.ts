@@ -55,16 +55,16 @@ export function* validateDefinitionSchemaInSteps(
 
 const numberFormats: Readonly<Record<string, readonly string[]>> = { integer: ["int32", "int64"], number: ["float", "double"] };
 
-/** The formats, anywhere in the schema, that no value is checked against. */
-export function unrecognizedFormats(props: JSONSchemaProps): string[] {
+/** The formats, anywhere in the schema, that no value is checked against. `newer` are those that the release does not know yet. */
+export function unrecognizedFormats(props: JSONSchemaProps, newer: readonly string[] = []): string[] {
   const { format, type } = props;
-  const below = schemasIn(props).flatMap(unrecognizedFormats);
+  const below = schemasIn(props).flatMap((one) => unrecognizedFormats(one, newer));
   if (!format) return below;
   const isKnown =
     !type || type === "string"
       ? formatCheck(format) !== undefined
       : Object.hasOwn(numberFormats, type) && numberFormats[type]?.includes(format);
-  return isKnown ? below : [format, ...below];
+  return isKnown && !newer.includes(format) ? below : [format, ...below];
 }
 
 function checkRoot(props: JSONSchemaProps, path: FieldPath): FieldError[] {

@@ -1,6 +1,7 @@
 import { defineResource, statusSubresource, withStatus } from "@lenj/apimachinery";
 import { type JSONSchemaProps, unrecognizedFormats } from "@lenj/apimachinery/schema";
 import type { apiextensionsv1 } from "@lenj/proto/k8s";
+import { hasFeature } from "../../../features.js";
 import { fromBeta } from "./stored-form.js";
 import { validateDefinition, validateDefinitionInSteps, validateDefinitionStatus } from "./validation.js";
 
@@ -55,6 +56,12 @@ export const customResourceDefinition = defineResource<apiextensionsv1.CustomRes
 });
 
 function formatWarnings({ spec }: apiextensionsv1.CustomResourceDefinition): string[] {
-  const formats = (spec.versions ?? []).flatMap(({ schema }) => unrecognizedFormats((schema?.openAPIV3Schema ?? {}) as JSONSchemaProps));
+  if (!hasFeature("definitionsWarnOfFormats")) return [];
+  const formats = (spec.versions ?? []).flatMap(({ schema }) =>
+    unrecognizedFormats(
+      (schema?.openAPIV3Schema ?? {}) as JSONSchemaProps,
+      hasFeature("nameFormatsAreKnown") ? [] : ["k8s-long-name", "k8s-short-name"],
+    ),
+  );
   return [...new Set(formats)].map((format) => `unrecognized format ${JSON.stringify(format)}`);
 }

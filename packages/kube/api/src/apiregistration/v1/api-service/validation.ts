@@ -1,5 +1,7 @@
 // Source: k8s.io/kube-aggregator pkg/apis/apiregistration/validation.
+
 import { type FieldError, FieldPath, invalid, isDNS1035Label, isDNS1123Subdomain, required } from "@lenj/apimachinery";
+import { decodeBase64 } from "@lenj/base/bytes";
 import type { apiregistrationv1 } from "@lenj/proto/k8s";
 import { checkEach, checkOptionalOneOf, checkRule } from "../../../validation/checks.js";
 
@@ -22,7 +24,8 @@ export function validateAPIService({ metadata, spec }: apiregistrationv1.APIServ
     errors.push(invalid(path.child("versionPriority"), versionPriority, "must be positive and less than 1000"));
   const skips = path.child("insecureSkipTLSVerify");
   if (service === undefined) {
-    if (caBundle) errors.push(invalid(path.child("caBundle"), "<bytes>", "local APIServices may not have a caBundle"));
+    if (caBundle)
+      errors.push(invalid(path.child("caBundle"), `${decodeBase64(caBundle).length} bytes`, "local APIServices may not have a caBundle"));
     if (insecureSkipTLSVerify) errors.push(invalid(skips, true, "local APIServices may not have insecureSkipTLSVerify"));
     return errors;
   }

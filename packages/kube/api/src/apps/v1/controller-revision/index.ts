@@ -24,14 +24,14 @@ export const controllerRevision = defineResource<appsv1.ControllerRevision>({
       ...validate(object),
       ...(isJSONObject(object.data)
         ? []
-        : [required("data", object.data === undefined ? "data is mandatory" : "data must be a valid JSON object")]),
+        : [required("data", (object.data ?? undefined) === undefined ? "data is mandatory" : "data must be a valid JSON object")]),
     ],
     validateUpdate: (object, old) => [...validate(object), ...validateImmutable(object.data, old.data, FieldPath.of("data"))],
   },
   table: defineTable<appsv1.ControllerRevision>([
     name,
     [column("Controller", { description: "Controller that owns this revision." }), formatController],
-    [column("Revision", { description: "Revision number." }), ({ revision }) => String(revision ?? 0)],
+    [column("Revision", { description: "Revision number." }), ({ revision }) => revision ?? 0],
     age,
   ]),
 });

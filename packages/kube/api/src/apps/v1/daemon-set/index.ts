@@ -22,7 +22,6 @@ import type { appsv1 } from "@lenj/proto/k8s";
 import { setPodTemplateDefaults } from "../../../core/v1/pod-spec/defaults.js";
 import { podTemplateWarnings } from "../../../core/v1/pod-spec/warnings.js";
 import { selectorCell, templateCells } from "../../../table/cells.js";
-import { specWarnings } from "../../../validation/warnings.js";
 import { countOrPercent, validateCollisionCount, validateCounters, validateSelectorAndTemplate } from "../workload-validation.js";
 
 const gvk = { group: "apps", version: "v1", kind: "DaemonSet" } as const;
@@ -50,7 +49,8 @@ export const daemonSet = defineResource<appsv1.DaemonSet>({
       ...validateImmutable(object.spec?.selector, old.spec?.selector, specPath.child("selector")),
       ...validate(object),
     ],
-    ...specWarnings(({ spec }: appsv1.DaemonSet) => podTemplateWarnings(spec?.template)),
+    warningsOnCreate: ({ spec }) => podTemplateWarnings(spec?.template),
+    warningsOnUpdate: ({ spec }, old) => (semanticEqual(spec?.template, old.spec?.template) ? [] : podTemplateWarnings(spec?.template)),
   }),
   subresources: [
     statusSubresource<appsv1.DaemonSet>(gvk, {

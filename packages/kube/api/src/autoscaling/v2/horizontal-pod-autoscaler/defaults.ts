@@ -1,4 +1,5 @@
 import type { autoscalingv2 } from "@lenj/proto/k8s";
+import { dropAnnotations } from "../../../validation/json-annotation.js";
 
 type Rules = autoscalingv2.HPAScalingRules;
 
@@ -11,8 +12,12 @@ const scaleUpRules: Rules = {
 /** Without a window of its own it waits as long as the controller is told to. */
 const scaleDownRules: Rules = { selectPolicy: "Max", policies: [percentEachPeriod] };
 
+/** The annotations in which v1 carries the fields that it lacks. */
+const fieldsOfV1 = /^autoscaling\.alpha\.kubernetes\.io\/(metrics|current-metrics|conditions|behavior|scale-(up|down)-tolerance)$/;
+
 /** Source: pkg/apis/autoscaling/v2/defaults.go. */
-export function setDefaults({ spec }: autoscalingv2.HorizontalPodAutoscaler): void {
+export function setDefaults({ metadata, spec }: autoscalingv2.HorizontalPodAutoscaler): void {
+  dropAnnotations(metadata, fieldsOfV1);
   if (spec === undefined) return;
   spec.minReplicas ??= 1;
   if ((spec.metrics ?? []).length === 0)

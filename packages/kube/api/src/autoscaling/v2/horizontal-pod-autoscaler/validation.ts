@@ -63,11 +63,15 @@ export function validateAutoscalerStatus({ status }: Pick<Autoscaler, "metadata"
 }
 
 function checkReference({ kind, name, apiVersion = "" }: Partial<Reference>, path: FieldPath, isGroupOptional: boolean): FieldError[] {
+  const isMalformed = apiVersion.split("/").length > 2;
   const hasGroup = apiVersion.includes("/") && !apiVersion.startsWith("/");
   return [
     ...checkRequiredRule(kind, path.child("kind"), isPathSegmentName),
     ...checkRequiredRule(name, path.child("name"), isPathSegmentName),
-    ...(hasGroup || isGroupOptional || !hasFeature("autoscalerTargetNeedsGroup")
+    ...(isMalformed && hasFeature("autoscalerTargetNeedsGroup")
+      ? [invalid(path.child("apiVersion"), apiVersion, `unexpected GroupVersion string: ${apiVersion}`)]
+      : []),
+    ...(isMalformed || hasGroup || isGroupOptional || !hasFeature("autoscalerTargetNeedsGroup")
       ? []
       : [invalid(path.child("apiVersion"), apiVersion, "apiVersion must specify API group")]),
   ];

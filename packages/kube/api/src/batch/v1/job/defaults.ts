@@ -15,7 +15,8 @@ export function setJobDefaults(job: batchv1.Job): void {
   spec.completionMode ??= "NonIndexed";
   spec.suspend ??= false;
   spec.manualSelector ??= false;
-  spec.podReplacementPolicy ??= spec.podFailurePolicy === undefined ? "TerminatingOrFailed" : "Failed";
+  if (hasFeature("JobPodReplacementPolicy"))
+    spec.podReplacementPolicy ??= spec.podFailurePolicy === undefined ? "TerminatingOrFailed" : "Failed";
   setPatternDefaults(spec);
   setPodTemplateDefaults(spec.template);
 }

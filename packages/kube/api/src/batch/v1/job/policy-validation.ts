@@ -13,7 +13,7 @@ import {
   validateNonNegative,
 } from "@lenj/apimachinery";
 import type { batchv1 } from "@lenj/proto/k8s";
-import { checkEach, checkOptionalOneOf, checkRule } from "../../../validation/checks.js";
+import { checkEach, checkOptionalOneOf, checkRule, invalidUnquoted } from "../../../validation/checks.js";
 
 const rulesMax = 20;
 const exitCodesMax = 255;
@@ -89,9 +89,9 @@ function validateFailurePolicy(spec: batchv1.JobSpec, { rules = [] }: batchv1.Po
       ]),
     );
     if (rule.onExitCodes !== undefined && conditions.length > 0)
-      errors.push(invalid(at, rule, "specifying both OnExitCodes and OnPodConditions is not supported"));
+      errors.push(invalidUnquoted(at, "specifying both OnExitCodes and OnPodConditions is not supported"));
     if (rule.onExitCodes === undefined && conditions.length === 0)
-      errors.push(invalid(at, rule, "specifying one of OnExitCodes and OnPodConditions is required"));
+      errors.push(invalidUnquoted(at, "specifying one of OnExitCodes and OnPodConditions is required"));
   }
   return errors;
 }

@@ -2,7 +2,7 @@
 import { duplicate, type FieldError, FieldPath, immutableMessage, invalid, required, validateNonNegative } from "@lenj/apimachinery";
 import type { batchv1 } from "@lenj/proto/k8s";
 import { hasFeature } from "../../../features.js";
-import { checkEach } from "../../../validation/checks.js";
+import { checkEach, invalidUnquoted } from "../../../validation/checks.js";
 import { countIndexes } from "./policy-validation.js";
 
 type Status = batchv1.JobStatus;
@@ -32,9 +32,11 @@ export function validateJobStatus({ spec = { template: {} }, status = {} }: batc
     ...((isComplete || isFailed) && !status.startTime && !isEmptyAndSuspended
       ? [required(path.child("startTime"), "startTime is required for finished job")]
       : []),
-    ...[...stateRules(status), ...indexRules(spec, status, old), ...transitionRules(spec, status, old)]
+    ...[...stateRules(spec, status), ...indexRules(spec, status, old), ...transitionRules(spec, status, old)]
       .filter(([isBroken]) => isBroken)
-      .map(([, field, why]) => invalid(path.child(field), field === "conditions" ? "" : status[field], why)),
+      .map(([, field, why]) =>
+        field === "conditions" ? invalidUnquoted(path.child(field), why) : invalid(path.child(field), status[field], why),
+      ),
   ];
 }
 
@@ -50,7 +52,7 @@ function validateUncounted(pods: batchv1.UncountedTerminatedPods | undefined): F
   );
 }
 
-function stateRules(status: Status): Rule[] {
+function stateRules({ successPolicy }: batchv1.JobSpec, status: Status): Rule[] {
   const { active = 0, ready = 0, terminating = 0, startTime, completionTime, uncountedTerminatedPods: uncounted } = status;
   const [isComplete, isFailed, isDoomed, isMet] = ["Complete", "Failed", "FailureTarget", "SuccessCriteriaMet"].map((type) =>
     has(status, type),
@@ -63,6 +65,11 @@ function stateRules(status: Status): Rule[] {
     [isComplete && !isMet, "conditions", "cannot set Complete=True condition without the SuccessCriteriaMet=true condition"],
     [isMet && isFailed, "conditions", "cannot set SuccessCriteriaMet=True and Failed=true conditions"],
     [isMet && isDoomed, "conditions", "cannot set SuccessCriteriaMet=True and FailureTarget=true conditions"],
+    [
+      isComplete && !isMet && successPolicy !== undefined,
+      "conditions",
+      "cannot set Complete=True for Job with SuccessPolicy unless SuccessCriteriaMet=True",
+    ],
     [Boolean(completionTime) && !isComplete, "completionTime", "cannot set completionTime when there is no Complete=True condition"],
     [Date.parse(completionTime ?? "") < Date.parse(startTime ?? ""), "completionTime", "must be equal to or after `startTime`"],
     [isFinished && active > 0, "active", "active>0 is invalid for finished job"],
@@ -122,6 +129,11 @@ function transitionRules(spec: batchv1.JobSpec, status: Status, old: Status): Ru
       (type): Rule => [isDisabled(type), "conditions", `cannot disable the terminal ${type}=True condition`],
     ),
     [isDisabled("SuccessCriteriaMet"), "conditions", "cannot disable the SuccessCriteriaMet=True condition"],
+    [
+      has(old, "Complete") && !has(old, "SuccessCriteriaMet") && has(status, "SuccessCriteriaMet"),
+      "conditions",
+      "cannot set SuccessCriteriaMet=True for Job already has Complete=true conditions",
+    ],
     [(status.failed ?? 0) < (old.failed ?? 0), "failed", "cannot decrease the failed counter"],
     [(status.succeeded ?? 0) < (old.succeeded ?? 0) && !isElastic, "succeeded", "cannot decrease the succeeded counter"],
     [

@@ -1,8 +1,10 @@
 // What a certificate request must look like, and which of its conditions each endpoint may change.
 // Source: pkg/apis/certificates/validation. The request's signature is checked by who signs it.
+
 import { duplicate, type FieldError, FieldPath, forbidden, invalid, notSupported, required, semanticEqual } from "@lenj/apimachinery";
 import { decodeBase64, decodeLatin1 } from "@lenj/base/bytes";
 import type { certificatesv1 } from "@lenj/proto/k8s";
+import { hasFeature } from "../../../features.js";
 import { checkEach, checkOneOf } from "../../../validation/checks.js";
 import { validateSignerName } from "../../../validation/signer-name.js";
 
@@ -102,7 +104,13 @@ function validateConditions(conditions: readonly Condition[], old: readonly Cond
       ...(type === "" && !oldTypes.includes("") ? [required(at.child("type"))] : []),
       ...checkOneOf(status, at.child("status"), alwaysTrue.includes(type) ? ["True"] : ["False", "True", "Unknown"]),
       ...(other !== undefined && before.includes(other) && !hadBoth
-        ? [invalid(path, type, "Approved and Denied conditions are mutually exclusive")]
+        ? [
+            invalid(
+              hasFeature("csrVerdictsConflictAsAList") ? path : at.child("type"),
+              type,
+              "Approved and Denied conditions are mutually exclusive",
+            ),
+          ]
         : []),
       ...(before.includes(type) && !hadTwice ? [duplicate(at.child("type"), type)] : []),
     ];

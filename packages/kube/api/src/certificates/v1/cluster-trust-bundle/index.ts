@@ -7,12 +7,14 @@ import {
   FieldPath,
   invalid,
   name,
-  nameIsDNSSubdomain,
+  tooLong,
   validateImmutable,
 } from "@lenj/apimachinery";
 import { attempt } from "@lenj/base";
+import { utf8Length } from "@lenj/base/bytes";
 import type { certificatesv1 } from "@lenj/proto/k8s";
-import { validateSignerName } from "../../../validation/signer-name.js";
+import { checkRule } from "../../../validation/checks.js";
+import { trustBundleNameProblems, validateSignerName } from "../../../validation/signer-name.js";
 
 type Bundle = certificatesv1.ClusterTrustBundle;
 const signerPath = FieldPath.of("spec").child("signerName");
@@ -23,7 +25,7 @@ export const clusterTrustBundle = defineResource<Bundle>({
   scope: "Cluster",
   storageVersionHash: "v5yhuVertL4=",
   allowUnconditionalUpdate: false,
-  validateName: (text, isPrefix) => nameIsDNSSubdomain(text.slice(text.lastIndexOf(":") + 1), isPrefix),
+  validateName: () => [],
   strategy: {
     validateCreate: (bundle) => [...validateSigner(bundle), ...validateAnchors(bundle)],
     validateUpdate: (bundle, old) => [
@@ -35,26 +37,29 @@ export const clusterTrustBundle = defineResource<Bundle>({
   table: defineTable<Bundle>([name, [column("SignerName"), ({ spec }) => spec?.signerName || "<none>"]]),
 });
 
-/** The name of a signer's bundle begins with the signer's name, with colons for slashes. Other names have no colon. */
 function validateSigner({ metadata, spec: { signerName = "" } }: Bundle): FieldError[] {
-  const given = metadata?.name ?? "";
-  const prefix = signerName === "" ? "" : `${signerName.replaceAll("/", ":")}:`;
-  const rule = prefix === "" ? 'must not contain ":" without spec.signerName' : `must be ${prefix} followed by a DNS subdomain`;
   return [
-    ...(given.slice(0, given.lastIndexOf(":") + 1) === prefix ? [] : [invalid("metadata.name", given, rule)]),
+    ...checkRule(metadata?.name ?? "", FieldPath.of("metadata", "name"), (given) => trustBundleNameProblems(given, signerName)),
     ...(signerName === "" ? [] : validateSignerName(signerName, signerPath)),
   ];
 }
 
-function validateAnchors({ spec }: Bundle): FieldError[] {
-  const blocks = spec.trustBundle.match(/-----BEGIN ([^\r\n]*?)-----[\s\S]*?-----END \1-----/g) ?? [];
-  const anchors = blocks.map((block) => attempt(() => new X509Certificate(block)));
-  const problems = anchors.flatMap((anchor, position) => {
-    if (anchor === undefined) return `entry ${position} is not an X.509 certificate`;
-    if (!anchor.ca) return `entry ${position} is not a CA certificate`;
-    const first = anchors.findIndex((other) => other?.fingerprint256 === anchor.fingerprint256);
-    return first < position ? `entry ${position} repeats entry ${first}` : [];
+const bundleBytesMax = 1024 * 1024;
+
+function validateAnchors({ spec: { trustBundle } }: Bundle): FieldError[] {
+  if (utf8Length(trustBundle) > bundleBytesMax) return [tooLong("spec.trustBundle", bundleBytesMax)];
+  const positions = new Map<string, number[]>();
+  const blocks = [...trustBundle.matchAll(/-----BEGIN ([^\r\n]*?)-----([\s\S]*?)-----END \1-----/g)];
+  const problems = blocks.flatMap(([block, label, body], position) => {
+    if (label !== "CERTIFICATE") return `entry ${position} has bad block type: ${label}`;
+    if (body?.includes(":")) return `entry ${position} has PEM block headers`;
+    const anchor = attempt(() => new X509Certificate(block));
+    if (anchor === undefined) return `entry ${position} does not parse as X.509`;
+    positions.set(anchor.fingerprint256, [...(positions.get(anchor.fingerprint256) ?? []), position]);
+    return anchor.ca ? [] : `entry ${position} does not have the CA bit set`;
   });
-  if (blocks.length === 0) problems.push("must contain at least one certificate");
+  if (problems.length === 0)
+    for (const same of positions.values()) if (same.length > 1) problems.push(`duplicate trust anchor (indices [${same.join(" ")}])`);
+  if (blocks.length === 0) problems.push("at least one trust anchor must be provided");
   return problems.map((problem) => invalid("spec.trustBundle", "<value omitted>", problem));
 }

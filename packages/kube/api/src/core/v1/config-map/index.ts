@@ -13,7 +13,7 @@ export const configMap = defineResource<corev1.ConfigMap>({
     name,
     [
       column("Data", { description: "Number of entries." }),
-      ({ data, binaryData }) => String(Object.keys(data ?? {}).length + Object.keys(binaryData ?? {}).length),
+      ({ data, binaryData }) => Object.keys(data ?? {}).length + Object.keys(binaryData ?? {}).length,
     ],
     age,
   ]),

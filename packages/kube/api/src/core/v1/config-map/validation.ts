@@ -18,7 +18,7 @@ export function validateConfigMap({ data = {}, binaryData = {} }: corev1.ConfigM
     for (const message of isConfigMapKey(key)) errors.push(invalid(FieldPath.of("binaryData").key(key), key, message));
     bytes += decodedLength(value);
   }
-  if (bytes > payloadBytesMax) errors.push(tooLong("", payloadBytesMax));
+  if (bytes > payloadBytesMax) errors.push(tooLong("[]", payloadBytesMax));
   return errors;
 }
 

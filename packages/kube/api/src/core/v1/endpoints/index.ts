@@ -83,7 +83,8 @@ function validate({ subsets }: corev1.Endpoints): FieldError[] {
   });
 }
 
-function warningsOf({ subsets }: corev1.Endpoints): string[] {
+function warningsOf({ metadata, subsets }: corev1.Endpoints): string[] {
+  if (metadata?.labels?.["endpoints.kubernetes.io/managed-by"] === "endpoint-controller") return [];
   return warnEach(subsets, FieldPath.of("subsets"), (subset, path) =>
     (["addresses", "notReadyAddresses"] as const).flatMap((field) =>
       warnEach(subset[field], path.child(field), ({ ip }, at) => addressWarnings(ip, at.child("ip"))),

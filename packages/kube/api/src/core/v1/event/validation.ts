@@ -1,5 +1,5 @@
 // What events say of whom. Both groups store the same objects; the younger one asks for more. Source: pkg/apis/core/validation/events.go.
-import { type FieldError, FieldPath, invalid, isQualifiedName, required, validateImmutable } from "@lenj/apimachinery";
+import { type FieldError, FieldPath, invalid, isQualifiedName, required, semanticEqual, validateImmutable } from "@lenj/apimachinery";
 import { utf8Length } from "@lenj/base/bytes";
 import type { corev1 } from "@lenj/proto/k8s";
 import { checkRule } from "../../../validation/checks.js";
@@ -55,7 +55,7 @@ const fixedFields = [
 export function validateEventUpdate(event: corev1.Event, old: corev1.Event): FieldError[] {
   return [
     ...validateEvent(event, "reportingController"),
-    ...validateSeries(event.series),
+    ...(semanticEqual(event.series, old.series) ? [] : validateSeries(event.series)),
     ...fixedFields.flatMap((field) =>
       validateImmutable(
         event[field] ?? (typeof old[field] === "string" ? "" : undefined),

@@ -65,18 +65,18 @@ function validateBounds(item: corev1.LimitRangeItem, resource: string, path: Fie
     return text === undefined ? undefined : Quantity.parse(text);
   };
   const [min, max, byDefault, request] = [value(item.min), value(item.max), value(item.default), value(item.defaultRequest)];
-  const ordered = (low: Quantity | undefined, high: Quantity | undefined, field: string, names: [string, string]): void => {
+  const ordered = (low: Quantity | undefined, high: Quantity | undefined, field: string, names: [string, string], shown = low): void => {
     if (low === undefined || high === undefined || low.compare(high) <= 0) return;
     errors.push(
-      invalid(path.child(field).key(resource), low.toString(), `${names[0]} value ${low} is greater than ${names[1]} value ${high}`),
+      invalid(path.child(field).key(resource), String(shown), `${names[0]} value ${low} is greater than ${names[1]} value ${high}`),
     );
   };
   ordered(min, max, "min", ["min", "max"]);
-  ordered(min, request, "defaultRequest", ["min", "default request"]);
+  ordered(min, request, "defaultRequest", ["min", "default request"], request);
   ordered(request, max, "defaultRequest", ["default request", "max"]);
   ordered(request, byDefault, "defaultRequest", ["default request", "default limit"]);
   ordered(min, byDefault, "default", ["min", "default"]);
-  ordered(byDefault, max, "default", ["default", "max"]);
+  ordered(byDefault, max, "default", ["default", "max"], max);
   const ratio = value(item.maxLimitRequestRatio);
   if (ratio !== undefined && ratio.compare(Quantity.of(1)) < 0)
     errors.push(invalid(path.child("maxLimitRequestRatio").key(resource), ratio.toString(), `ratio ${ratio} is less than 1`));

@@ -6,13 +6,16 @@ import {
   FieldPath,
   forbidden,
   invalid,
+  isJSONObject,
   isLabelValue,
+  required,
   semanticEqual,
   validateLabelName,
 } from "@lenj/apimachinery";
+import { attempt } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { addressWarnings, checkCIDR, checkDualStack } from "../../../validation/addresses.js";
-import { checkEach, checkOptionalRule, checkPositive, checkUnique } from "../../../validation/checks.js";
+import { checkEach, checkOptionalRule, checkPositive } from "../../../validation/checks.js";
 import { checkListAnnotation } from "../../../validation/json-annotation.js";
 import { warnEach } from "../../../validation/warnings.js";
 import { validateTaintEffect } from "../pod-spec/scheduling-validation.js";
@@ -22,6 +25,8 @@ const specPath = FieldPath.of("spec");
 const statusPath = FieldPath.of("status");
 const rangesPath = specPath.child("podCIDRs");
 const featureName = /^[A-Z][a-zA-Z0-9]*(\/[a-zA-Z][a-zA-Z0-9]*)*$/;
+const featureRule =
+  "must start with an UpperCamelCase segment, with subsequent segments separated by '/' (e.g., MyFeature or MyFeature/mySubFeature), and contain only alphanumeric characters and slashes";
 
 export function validateNode({ metadata, spec = {}, status = {} }: corev1.Node): FieldError[] {
   const swap = status.nodeInfo?.swap?.capacity;
@@ -38,7 +43,7 @@ export function validateNode({ metadata, spec = {}, status = {} }: corev1.Node):
 
 export function validateNodeUpdate(node: corev1.Node, { spec: old = {} }: corev1.Node): FieldError[] {
   const { spec = {} } = node;
-  const errors = validateNode(node);
+  const errors = [...validateNode(node), ...validateAddresses(node.status)];
   if (old.podCIDRs !== undefined && !semanticEqual(old.podCIDRs, spec.podCIDRs))
     errors.push(forbidden(rangesPath, 'node updates may not change podCIDR except from "" to valid'));
   if (old.providerID && old.providerID !== spec.providerID)
@@ -48,12 +53,13 @@ export function validateNodeUpdate(node: corev1.Node, { spec: old = {} }: corev1
 }
 
 export function validateNodeStatus({ metadata, status = {} }: corev1.Node): FieldError[] {
-  const addresses = status.addresses?.map(({ type, address }) => `${type} ${address}`);
-  return [
-    ...validateAnnotations(metadata?.annotations),
-    ...validateCapabilities(status),
-    ...checkUnique(addresses, statusPath.child("addresses")),
-  ];
+  return [...validateAnnotations(metadata?.annotations), ...validateCapabilities(status), ...validateAddresses(status)];
+}
+
+function validateAddresses({ addresses = [] }: corev1.NodeStatus = {}): FieldError[] {
+  return checkEach(addresses, statusPath.child("addresses"), (address, at, position) =>
+    addresses.slice(0, position).some((other) => semanticEqual(other, address)) ? [duplicate(at, address)] : [],
+  );
 }
 
 export function nodeWarnings({ spec = {} }: corev1.Node): string[] {
@@ -63,15 +69,37 @@ export function nodeWarnings({ spec = {} }: corev1.Node): string[] {
   ];
 }
 
-const validateAnnotations = (annotations: Readonly<Record<string, string>> | undefined): FieldError[] =>
-  checkListAnnotation(annotations, "scheduler.alpha.kubernetes.io/taints", FieldPath.of("metadata", "annotations"), validateTaints);
+const annotationsPath = FieldPath.of("metadata", "annotations");
+const avoidedPods = "scheduler.alpha.kubernetes.io/preferAvoidPods";
+
+const validateAnnotations = (annotations: Readonly<Record<string, string>> | undefined): FieldError[] => [
+  ...checkListAnnotation(annotations, "scheduler.alpha.kubernetes.io/taints", annotationsPath, validateTaints),
+  ...validateAvoidedPods(annotations?.[avoidedPods] || "{}"),
+];
+
+function validateAvoidedPods(text: string): FieldError[] {
+  const value = attempt((): unknown => JSON.parse(text) ?? {});
+  const entries = isJSONObject(value) ? (value["preferAvoidPods"] ?? []) : undefined;
+  if (!Array.isArray(entries))
+    return [invalid(annotationsPath.child("AvoidPods"), avoidedPods, "must be a JSON object with a list in preferAvoidPods")];
+  type Entry = { podSignature?: { podController?: { controller?: unknown } } } | null;
+  return checkEach(entries as Entry[], annotationsPath.child(avoidedPods), (entry, at) => {
+    const owner = entry?.podSignature?.podController;
+    if (!owner) return [required(at.child("PodSignature"))];
+    return owner.controller === true
+      ? []
+      : [invalid(at.child("PodSignature", "PodController", "Controller"), false, "must point to a controller")];
+  });
+}
 
 function validateTaints(taints: readonly corev1.Taint[] | undefined, path: FieldPath): FieldError[] {
   const seen = new Set<string>();
   return checkEach(taints, path, (taint, at) => {
     const errors = [
       ...validateLabelName(taint.key ?? "", at.child("key")),
-      ...checkOptionalRule(taint.value, at.child("value"), isLabelValue),
+      ...checkOptionalRule(taint.value, at.child("value"), (value) =>
+        isLabelValue(value).length > 0 ? [isLabelValue(value).join(";")] : [],
+      ),
       ...validateTaintEffect(taint.effect, at.child("effect")),
     ];
     const key = `${taint.key}:${taint.effect}`;
@@ -95,7 +123,7 @@ function validateCapabilities(status: corev1.NodeStatus): FieldError[] {
     ),
     ...checkEach(features, statusPath.child("declaredFeatures"), (feature, at, position) => {
       const previous = features[position - 1] ?? "";
-      const why = "must be UpperCamelCase, with optional parts after slashes, and no more than 253 characters";
+      const why = feature.length > 253 ? "must be no more than 253 characters" : featureRule;
       return [
         ...(feature.length <= 253 && featureName.test(feature) ? [] : [invalid(at, feature, `invalid feature name "${feature}": ${why}`)]),
         ...(position > 0 && previous === feature ? [duplicate(at, feature)] : []),

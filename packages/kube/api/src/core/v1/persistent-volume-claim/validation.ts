@@ -19,7 +19,7 @@ import {
 } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { hasFeature } from "../../../features.js";
-import { checkNonNegativeQuantity, checkOptionalOneOf, checkOptionalRule, checkRequired, checkRule } from "../../../validation/checks.js";
+import { checkBasicQuantity, checkOptionalOneOf, checkOptionalRule, checkRequired, checkRule } from "../../../validation/checks.js";
 import { describeDifference } from "../../../validation/difference.js";
 import { isNativeResource } from "../resources/resource-names.js";
 
@@ -136,14 +136,14 @@ export function validateClaimStatus({ status = {} }: corev1.PersistentVolumeClai
     return errors.length === 0 && isNativeResource(key) && key !== "storage" ? [notSupported(at, key, ["storage"])] : errors;
   };
   return [
-    ...Object.entries(status.capacity ?? {}).flatMap(([key, text]) => checkNonNegativeQuantity(text, path.child("capacity").key(key))),
+    ...Object.entries(status.capacity ?? {}).flatMap(([key, text]) => checkBasicQuantity(text, path.child("capacity").key(key))),
     ...Object.entries(status.allocatedResourceStatuses ?? {}).flatMap(([key, state]) => [
       ...checkKey(key, statesPath),
-      ...checkOptionalOneOf(state, statesPath, resizeStates),
+      ...(resizeStates.includes(state) ? [] : [notSupported(statesPath, key, resizeStates)]),
     ]),
     ...Object.entries(status.allocatedResources ?? {}).flatMap(([key, text]) => {
       const errors = checkKey(key, allocatedPath);
-      return errors.length > 0 ? errors : checkNonNegativeQuantity(text, allocatedPath.key(key));
+      return errors.length > 0 ? errors : checkBasicQuantity(text, allocatedPath.key(key));
     }),
   ];
 }

@@ -14,6 +14,7 @@ import {
 } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import {
+  checkBasicQuantity,
   checkDriverName,
   checkGivenRule,
   checkNoBacksteps,
@@ -149,6 +150,7 @@ function validateCapacity(capacity: Readonly<Record<string, string>> | undefined
   return [
     ...(amounts.length === 0 ? [required(path)] : []),
     ...(amounts.length === 1 && capacity?.["storage"] !== undefined ? [] : [notSupported(path, capacity ?? null, ["storage"])]),
+    ...amounts.flatMap(([name, text]) => checkBasicQuantity(text, path.key(name))),
     ...amounts
       .filter(([, text]) => Quantity.parse(text).sign() <= 0)
       .map(([name, text]) => invalid(path.key(name), text, "must be greater than zero")),
@@ -170,18 +172,23 @@ export function validateVolumeUpdate(volume: corev1.PersistentVolume, { spec: ol
     spec.csi && old.csi?.controllerExpandSecretRef === undefined ? { ...spec.csi, controllerExpandSecretRef: undefined } : spec.csi;
   if (!semanticEqual(sourceOf({ ...spec, csi }), sourceOf(old)))
     errors.push(forbidden(specPath.child("persistentvolumesource"), "spec.persistentvolumesource is immutable after creation"));
-  if (old.nodeAffinity !== undefined && !semanticEqual(withGALabels(spec.nodeAffinity), withGALabels(old.nodeAffinity)))
+  if (old.nodeAffinity !== undefined && !isSameOrGA(spec.nodeAffinity, old.nodeAffinity))
     errors.push(invalid("nodeAffinity", spec.nodeAffinity, "field is immutable, except for updating from beta label to GA"));
   if (old.volumeAttributesClassName !== undefined && spec.volumeAttributesClassName === undefined)
     errors.push(forbidden(specPath.child("volumeAttributesClassName"), "update from non-nil value to nil is forbidden"));
   return errors;
 }
 
-function withGALabels(affinity: corev1.VolumeNodeAffinity | undefined): unknown {
-  return affinity?.required?.nodeSelectorTerms?.map((term) => ({
+/** A label may give way to its successor, but not to its predecessor. */
+function isSameOrGA(affinity: corev1.VolumeNodeAffinity | undefined, old: corev1.VolumeNodeAffinity): boolean {
+  const terms = affinity?.required?.nodeSelectorTerms;
+  const expected = old.required?.nodeSelectorTerms?.map((term, i) => ({
     ...term,
-    matchExpressions: term.matchExpressions?.map((requirement) => ({ ...requirement, key: gaLabelOf(requirement.key) })),
+    matchExpressions: term.matchExpressions?.map((one, j) =>
+      terms?.[i]?.matchExpressions?.[j]?.key === one.key ? one : { ...one, key: gaLabelOf(one.key) },
+    ),
   }));
+  return semanticEqual(terms, expected);
 }
 
 /** The storage behind the volume, in the order of `checks`. */

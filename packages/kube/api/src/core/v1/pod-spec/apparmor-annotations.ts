@@ -32,6 +32,8 @@ export function adoptAppArmorAnnotations(pod: corev1.Pod, warn?: RequestContext[
     const profile = parseProfile(text);
     const found = placedContainers(spec, FieldPath.of("spec")).find(({ container }) => container.name === name);
     if (found === undefined || profile === undefined || semanticEqual(profile, spec.securityContext?.appArmorProfile)) continue;
+    // The field would not take this name.
+    if (profile.localhostProfile !== profile.localhostProfile?.trim()) continue;
     (found.container.securityContext ??= {}).appArmorProfile ??= profile;
   }
 }

@@ -4,12 +4,19 @@
 // F2. Pods get more than templates (see ../pod/defaults.ts); nothing here is for pods only.
 
 import type { corev1 } from "@lenj/proto/k8s";
+import { dropAnnotations } from "../../../validation/json-annotation.js";
 import { roundResourceList } from "../resources/amounts.js";
 import { defaultPullPolicy } from "./pull-policy.js";
 import { setVolumeDefaults } from "./volume-defaults.js";
 
 export function setPodTemplateDefaults(template: corev1.PodTemplateSpec | undefined): void {
+  dropInitAnnotations(template);
   if (template?.spec !== undefined) setPodSpecDefaults(template.spec);
+}
+
+/** They once stood for the fields of init containers, and a kubelet of that time would run what they name. */
+export function dropInitAnnotations({ metadata }: corev1.PodTemplateSpec = {}): void {
+  dropAnnotations(metadata, /^pod\.(alpha|beta)\.kubernetes\.io\/init-container(s|-statuses)$/);
 }
 
 export function setPodSpecDefaults(spec: corev1.PodSpec): void {

@@ -9,6 +9,7 @@ import {
   isDNS1123Subdomain,
   isEnvVarName,
   isQualifiedName,
+  nameIsDNSSubdomain,
   notFound,
   notSupported,
   Quantity,
@@ -160,7 +161,8 @@ export function validateEnvFrom(sources: readonly corev1.EnvFromSource[] | undef
   return checkEach(sources, path, (source, at) => {
     const errors = checkOptionalRule(source.prefix, at.child("prefix"), isEnvVarName);
     const named = (["configMapRef", "secretRef"] as const).filter((field) => source[field] !== undefined);
-    for (const field of named) errors.push(...checkRequiredRule(source[field]?.name, at.child(field, "name"), isDNS1123Subdomain));
+    for (const field of named)
+      errors.push(...checkRequiredRule(source[field]?.name, at.child(field, "name"), (name) => nameIsDNSSubdomain(name, true)));
     // Upstream reports these two on the list.
     if (named.length === 0) errors.push(invalid(path, "", "must specify one of: `configMapRef` or `secretRef`"));
     if (named.length > 1) errors.push(invalid(path, "", "may not have more than one field specified at a time"));

@@ -1,8 +1,17 @@
 // Projected volumes. Source: kubernetes pkg/apis/core/validation (validateProjectionSources).
-import { type FieldError, type FieldPath, forbidden, invalid, notSupported, required } from "@lenj/apimachinery";
+import {
+  type FieldError,
+  type FieldPath,
+  forbidden,
+  invalid,
+  isQualifiedName,
+  notSupported,
+  required,
+  validateLabelSelector,
+} from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
-import { checkEach, checkLocalNonReservedPath, checkRequired } from "../../../validation/checks.js";
-import { validateSignerName } from "../../../validation/signer-name.js";
+import { checkEach, checkLocalNonReservedPath, checkRequired, checkRequiredRule } from "../../../validation/checks.js";
+import { trustBundleNameProblems, validateSignerName } from "../../../validation/signer-name.js";
 import { validateFieldRef, validateResourceFieldRef } from "./env-validation.js";
 import { needs } from "./storage-systems.js";
 
@@ -69,10 +78,17 @@ function validateTrustBundle(bundle: corev1.ClusterTrustBundleProjection, path: 
     errors.push(invalid(path, bundle, "only one of name and signerName may be used"));
   else if (bundle.name !== undefined) {
     if (bundle.name === "") errors.push(required(path.child("name"), "must be a valid object name"));
+    const signer = bundle.name.slice(0, Math.max(0, bundle.name.lastIndexOf(":"))).replaceAll(":", "/");
+    for (const problem of trustBundleNameProblems(bundle.name, signer))
+      errors.push(invalid(path.child("name"), bundle.name, `not a valid clustertrustbundlename: ${problem}`));
     if (bundle.labelSelector !== undefined)
       errors.push(invalid(path.child("labelSelector"), bundle.labelSelector, "labelSelector must be unset if name is specified"));
   } else if (bundle.signerName !== undefined) {
     if (bundle.signerName === "") errors.push(required(path.child("signerName"), "must be a valid signer name"));
+    errors.push(
+      ...validateSignerName(bundle.signerName, path.child("signerName")),
+      ...validateLabelSelector(bundle.labelSelector, path.child("labelSelector")),
+    );
   } else errors.push(required(path, "either name or signerName must be specified"));
   return [
     ...errors,
@@ -91,6 +107,8 @@ function validateCertificate(
 ): FieldError[] {
   const { signerName = "", keyType = "", maxExpirationSeconds: seconds } = projection;
   const errors = validateSignerName(signerName, path.child("signerName"));
+  for (const key of Object.keys(projection.userAnnotations ?? {}))
+    errors.push(...checkPrefixedKey(key.toLowerCase(), path.child("userAnnotations")));
   if (!keyTypes.includes(keyType)) errors.push(notSupported(path.child("keyType"), keyType, keyTypes));
   const secondsMax = /^([^/]+\.)?kubernetes\.io\//.test(signerName) ? daySeconds : 91 * daySeconds;
   if (seconds !== undefined && (seconds < 3_600 || seconds > secondsMax)) {
@@ -104,6 +122,11 @@ function validateCertificate(
   }
   if (fields.some((field) => projection[field])) return errors;
   return [...errors, required(path, "specify at least one of credentialBundlePath, keyPath, and certificateChainPath")];
+}
+
+function checkPrefixedKey(key: string, path: FieldPath): FieldError[] {
+  const errors = checkRequiredRule(key, path, isQualifiedName);
+  return errors.length > 0 || key.includes("/") ? errors : [invalid(path, key, 'must be a domain-prefixed key (such as "acme.io/foo")')];
 }
 
 const modeMessage = "must be a number between 0 and 0777 (octal), both inclusive";

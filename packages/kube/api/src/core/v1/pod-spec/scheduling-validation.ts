@@ -59,7 +59,8 @@ export function validateTolerations(tolerations: readonly corev1.Toleration[] | 
       const problems = isLabelValue(value);
       if (problems.length > 0) errors.push(invalid(at.child("operator"), value, problems.join(";")));
     } else {
-      errors.push(notSupported(at.child("operator"), operator, ["Equal", "Exists"]));
+      const isComparison = (operator === "Lt" || operator === "Gt") && hasFeature("tolerationsKnowComparisons");
+      errors.push(notSupported(at.child("operator"), operator, ["Equal", "Exists", ...(isComparison ? ["Lt", "Gt"] : [])]));
     }
     if (toleration.effect) errors.push(...checkOptionalOneOf(toleration.effect, at.child("effect"), taintEffects));
     return errors;

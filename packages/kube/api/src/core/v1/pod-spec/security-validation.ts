@@ -61,7 +61,7 @@ function validateSysctls(spec: corev1.PodSpec, sysctls: readonly corev1.Sysctl[]
     const normal = (name ?? "").replaceAll("/", ".");
     if (spec.hostNetwork === true && normal.startsWith("net."))
       errors.push(invalid(at, name, "may not be specified when 'hostNetwork' is true"));
-    if (spec.hostIPC === true && /^(kernel\.(shm|msg|sem)|fs\.mqueue\.)/.test(normal))
+    if (spec.hostIPC === true && /^(kernel\.(sem|shm(all|max|mni|_rmid_forced)?|msg(max|mnb|mni)?)$|fs\.mqueue\.)/.test(normal))
       errors.push(invalid(at, name, "may not be specified when 'hostIPC' is true"));
     return errors;
   });

@@ -9,6 +9,7 @@ import {
   isDNS1123Label,
   isDNS1123Subdomain,
   isQualifiedName,
+  patternMessage,
   required,
   tooLong,
   validateAnnotations,
@@ -168,8 +169,15 @@ function validateDNSConfig({ dnsPolicy, dnsConfig }: corev1.PodSpec, path: Field
   ];
 }
 
+const searchLabel = "_?[a-z0-9]([-_a-z0-9]*[a-z0-9])?";
+const searchPattern = `${searchLabel}(\\.${searchLabel})*`;
+const searchRule =
+  "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '_', '-' or '.', and must start and end with an alphanumeric character";
+
 /** Like a subdomain, with underscores, which service records use. */
 function isSearchDomain(value: string): string[] {
-  if (value.includes("_")) return isDNS1123Subdomain(value.replace(/(^|\.)_/g, "$1").replaceAll("_", "-"));
-  return isDNS1123Subdomain(value);
+  return [
+    ...(value.length > 253 ? ["must be no more than 253 characters"] : []),
+    ...(new RegExp(`^${searchPattern}$`).test(value) ? [] : [patternMessage(searchRule, searchPattern, "example.com")]),
+  ];
 }

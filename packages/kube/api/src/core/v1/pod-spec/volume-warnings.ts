@@ -44,13 +44,25 @@ interface File {
   readonly source?: string;
 }
 
-function projectedFiles({ configMap, secret, downwardAPI, serviceAccountToken }: corev1.VolumeProjection): File[] {
+function projectedFiles({
+  configMap,
+  secret,
+  downwardAPI,
+  serviceAccountToken,
+  clusterTrustBundle: bundle,
+  podCertificate,
+}: corev1.VolumeProjection): File[] {
   const from = (source: string, items: readonly File[] = []): File[] => items.map(({ path }) => ({ path, source }));
+  const at = (path: string | undefined): File[] => (path ? [{ path }] : []);
   return [
     ...from(`ConfigMap "${configMap?.name}"`, configMap?.items),
     ...from(`Secret "${secret?.name}"`, secret?.items),
     ...from("DownwardAPI", downwardAPI?.items),
     ...from("ServiceAccountToken", serviceAccountToken && [serviceAccountToken]),
+    ...from(`ClusterTrustBundle "${bundle?.name ?? bundle?.signerName}"`, at(bundle?.path)),
+    ...from("PodCertificate chain", at(podCertificate?.certificateChainPath)),
+    ...from("PodCertificate key", at(podCertificate?.keyPath)),
+    ...from("PodCertificate credential bundle", at(podCertificate?.credentialBundlePath)),
   ];
 }
 

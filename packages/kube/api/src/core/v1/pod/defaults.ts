@@ -1,12 +1,13 @@
 import { Quantity } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { hasFeature } from "../../../features.js";
-import { setPodSpecDefaults } from "../pod-spec/defaults.js";
+import { dropInitAnnotations, setPodSpecDefaults } from "../pod-spec/defaults.js";
 import { roundResourceList } from "../resources/amounts.js";
 import { containersNeed, isPodLevelResource } from "../resources/pod-amounts.js";
 import { isHugePages } from "../resources/resource-names.js";
 
 export function setPodDefaults(pod: corev1.Pod): void {
+  dropInitAnnotations(pod);
   const { spec, status } = pod;
   if (status !== undefined) {
     roundStatus(status);

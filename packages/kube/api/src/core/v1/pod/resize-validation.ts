@@ -8,6 +8,8 @@ import { validatePodAsStored } from "./validation.js";
 
 const specPath = FieldPath.of("spec");
 const emptySpec: corev1.PodSpec = { containers: [] };
+const ownResourcesNeedGate =
+  "resize of pods with pod-level resources is forbidden when InPlacePodLevelResourcesVerticalScalingEnabled feature gate is disabled";
 
 const hasOwnResources = ({ resources }: corev1.PodSpec): boolean =>
   Object.keys({ ...resources?.requests, ...resources?.limits }).length > 0;
@@ -20,7 +22,9 @@ export function validateResize(pod: corev1.Pod, old: corev1.Pod): FieldError[] {
   if (oldSpec.os?.name === "windows") return [forbidden("[]", "windows pods cannot be resized")];
   const isOwn = [spec, oldSpec].some(hasOwnResources);
   if (isOwn && !hasFeature("InPlacePodLevelResourcesVerticalScaling"))
-    return [forbidden("[]", "pods with pod-level resources cannot be resized")];
+    return [
+      forbidden("[]", hasFeature("podResizeNamesItsGate") ? ownResourcesNeedGate : "pods with pod-level resources cannot be resized"),
+    ];
   const qosClass = old.status?.qosClass ?? podQOSClass(oldSpec);
   if (podQOSClass(spec) !== qosClass) errors.push(invalid(specPath, qosClass, "Pod QOS Class may not change as a result of resizing"));
   // A kubelet that can resize reports the resources of each running container.
@@ -46,9 +50,14 @@ export function validateResize(pod: corev1.Pod, old: corev1.Pod): FieldError[] {
   for (const { container, before, at, isInit, isFixed } of changes.sort((a, b) => Number(a.isInit) - Number(b.isInit))) {
     if (isFixed && !semanticEqual(container, before))
       errors.push(forbidden(specPath, "resources for non-sidecar init containers are immutable"));
-    else if (!hasSameOthers(container, before))
+    else if (!isOnlyResized(container, before))
       errors.push(
         forbidden(isInit ? at : specPath, `only cpu and memory resources ${isInit ? "for init or sidecar containers " : ""}are mutable`),
+      );
+    const restarts = container.resizePolicy?.filter(({ restartPolicy }) => restartPolicy === "RestartContainer") ?? [];
+    if (isInit && !isFixed && container.restartPolicy !== "Always" && !semanticEqual(container, before))
+      errors.push(
+        ...restarts.map(() => forbidden(at, "non-sidecar init containers with a resize policy of RestartContainer cannot be resized")),
       );
   }
   const isAllowed = errors.length > 0 || isOwn || semanticEqual(spec.resources, oldSpec.resources);
@@ -93,6 +102,11 @@ function validateKept({ resources }: Sized, old: Sized | undefined, path: FieldP
   return (["requests", "limits"] as const)
     .filter((field) => Object.keys(old?.resources?.[field] ?? {}).some((name) => resources?.[field]?.[name] === undefined))
     .map((field) => forbidden(path.child(field), `${level}resource ${field} cannot be removed`));
+}
+
+/** Upstream leaves the new container's claims out of the comparison, so a container that has claims is never resized. */
+function isOnlyResized({ resources, resizePolicy }: corev1.Container, old: corev1.Container | undefined): boolean {
+  return hasSameOthers({ resources: { ...resources, claims: undefined } }, old) && semanticEqual(resizePolicy, old?.resizePolicy);
 }
 
 /** Whether all but the amounts of cpu and memory is equal. */

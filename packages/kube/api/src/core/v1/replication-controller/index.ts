@@ -43,6 +43,9 @@ export const replicationController = defineResource<corev1.ReplicationController
     validateCreate: validate,
     validateUpdate: validate,
     ...specWarnings(({ spec }: corev1.ReplicationController) => podTemplateWarnings(spec?.template), { hasName: true }),
+    // Upstream looks at the template that is being replaced.
+    warningsOnUpdate: ({ metadata }, old) =>
+      metadata?.generation === old.metadata?.generation ? [] : podTemplateWarnings(old.spec?.template),
   }),
   subresources: [
     scaleSubresource({

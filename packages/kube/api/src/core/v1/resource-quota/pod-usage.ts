@@ -2,7 +2,7 @@
 import { compileLabelSelector, Quantity } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { podQOSClass } from "../pod/qos.js";
-import { type Amounts, addAmounts, parseAmounts, pickAmounts } from "../resources/amounts.js";
+import { type Amounts, addAmounts, maxAmounts, parseAmounts, pickAmounts } from "../resources/amounts.js";
 import { sumContainers } from "../resources/pod-amounts.js";
 import { isHugePages, isNativeResource } from "../resources/resource-names.js";
 import type { QuotaRules } from "./rules.js";
@@ -36,9 +36,9 @@ export const podQuota: QuotaRules<corev1.Pod> = {
       case "NotTerminating":
         return !isTerminating(pod);
       case "BestEffort":
-        return podQOSClass(pod.spec ?? noSpec) === "BestEffort";
+        return isBestEffort(pod);
       case "NotBestEffort":
-        return podQOSClass(pod.spec ?? noSpec) !== "BestEffort";
+        return !isBestEffort(pod);
       case "CrossNamespacePodAffinity":
         return hasAffinityAcrossNamespaces(pod);
       case "PriorityClass":
@@ -82,13 +82,28 @@ export const isExtendedRequest = (name: string): boolean =>
 
 /** With what running the pod costs beside its containers. */
 function podAmounts(pod: corev1.Pod, which: "requests" | "limits"): Amounts {
-  const total = sumContainers(pod, which);
+  const total = sumContainers(pod, which, (container) => heldBy(container, pod, which));
   // No limit stays no limit.
   return addAmounts(
     total,
-    pickAmounts(parseAmounts(pod.spec?.overhead), (name) => which === "requests" || total.has(name)),
+    pickAmounts(parseAmounts(pod.spec?.overhead), (name) => which === "requests" || (total.get(name)?.sign() ?? 0) !== 0),
   );
 }
+
+/** During a resize a container holds the larger of its old and new size, unless the node has refused the new one for good. */
+function heldBy(container: corev1.Container, { spec, status }: corev1.Pod, which: "requests" | "limits"): Amounts {
+  const wanted = parseAmounts(container.resources?.[which]);
+  const isResizable = container.restartPolicy === "Always" || spec?.containers?.includes(container);
+  const state = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])].find(
+    ({ name }) => name === container.name,
+  );
+  if (!isResizable || state?.resources === undefined) return wanted;
+  const held = maxAmounts(parseAmounts(state.resources[which]), parseAmounts(which === "requests" ? state.allocatedResources : undefined));
+  const isRefused = status?.conditions?.some(({ type, reason }) => type === "PodResizePending" && reason === "Infeasible");
+  return isRefused ? held : maxAmounts(wanted, held);
+}
+
+const isBestEffort = ({ spec, status }: corev1.Pod): boolean => (status?.qosClass || podQOSClass(spec ?? noSpec)) === "BestEffort";
 
 /** Pods that ended, or that should have ended by now, keep nobody from starting others. */
 function isOver({ status, metadata }: corev1.Pod, nowMs: number): boolean {

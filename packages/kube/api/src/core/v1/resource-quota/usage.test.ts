@@ -135,3 +135,13 @@ it("counts a claim's devices under the extended resource of their class, except 
     ["5", "5"],
   ]);
 });
+
+it.each([
+  ["100m", "", "300m"],
+  ["500m", "Deferred", "500m"],
+  ["500m", "Infeasible", "300m"],
+])("counts a container of 300m that is resized to %s (%s) as %s", (cpu, reason, counted) => {
+  const containerStatuses = [{ name: `c${cpu}`, resources: { requests: { cpu: "300m" } } }];
+  const status = { containerStatuses, conditions: [{ type: "PodResizePending", status: "True", reason }] };
+  expect(usage("pods", { ...pod({ containers: [container(cpu)] }), status })["cpu"]).toBe(counted);
+});

@@ -17,6 +17,8 @@ const resourcesByScope: ReadonlyMap<string, readonly string[]> = new Map([
   ["VolumeAttributesClass", ["persistentvolumeclaims", "requests.storage"]],
 ]);
 const scopesWithValues = ["PriorityClass", "VolumeAttributesClass"];
+const existsRule =
+  "must be 'Exists' when scope is any of ResourceQuotaScopeTerminating, ResourceQuotaScopeNotTerminating, ResourceQuotaScopeBestEffort, ResourceQuotaScopeNotBestEffort or ResourceQuotaScopeCrossNamespacePodAffinity";
 const scopesPath = FieldPath.of("spec", "scopes");
 const selectorPath = FieldPath.of("spec", "scopeSelector", "matchExpressions");
 
@@ -82,8 +84,7 @@ function validateRequirement({ scopeName, operator, values = [] }: corev1.Scoped
   const [operatorPath, valuesPath] = [selectorPath.child("operator"), selectorPath.child("values")];
   const errors: FieldError[] = [];
   if (!resourcesByScope.has(scopeName)) errors.push(invalid(selectorPath.child("scopeName"), scopeName, "unsupported scope"));
-  else if (!scopesWithValues.includes(scopeName) && operator !== "Exists")
-    errors.push(invalid(operatorPath, operator, `must be 'Exists' when scope is ${scopeName}`));
+  else if (!scopesWithValues.includes(scopeName) && operator !== "Exists") errors.push(invalid(operatorPath, operator, existsRule));
   if (operator === "In" || operator === "NotIn") {
     if (values.length === 0)
       errors.push(required(valuesPath, "must be at least one value when `operator` is 'In' or 'NotIn' for scope selector"));

@@ -28,10 +28,15 @@ export function peakNeed<T>(spec: corev1.PodSpec | undefined, of: (container: co
   return max(add(running, sidecars), worstStart);
 }
 
-export const containersNeed = (spec: corev1.PodSpec | undefined, which: Which): Amounts =>
-  peakNeed(spec, ({ resources }) => parseAmounts(resources?.[which]), { nothing, add: addAmounts, max: maxAmounts });
+type AmountsOf = (container: corev1.Container) => Amounts;
+
+export const containersNeed = (
+  spec: corev1.PodSpec | undefined,
+  which: Which,
+  of: AmountsOf = ({ resources }) => parseAmounts(resources?.[which]),
+): Amounts => peakNeed(spec, of, { nothing, add: addAmounts, max: maxAmounts });
 
 /** What the containers need, but for what the pod says as a whole. */
-export function sumContainers({ spec }: corev1.Pod, which: Which): Amounts {
-  return new Map([...containersNeed(spec, which), ...pickAmounts(parseAmounts(spec?.resources?.[which]), isPodLevelResource)]);
+export function sumContainers({ spec }: corev1.Pod, which: Which, of?: AmountsOf): Amounts {
+  return new Map([...containersNeed(spec, which, of), ...pickAmounts(parseAmounts(spec?.resources?.[which]), isPodLevelResource)]);
 }

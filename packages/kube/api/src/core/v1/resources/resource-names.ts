@@ -67,7 +67,7 @@ export function validateResourceName(resource: string, path: FieldPath): FieldEr
     !resource.includes("/") &&
     !standardResources.has(resource) &&
     !isHugePages(resource) &&
-    !/^(requests|limits)\.hugepages-/.test(resource)
+    !resource.startsWith("requests.hugepages-")
   ) {
     errors.push(invalid(path, resource, "must be a standard resource type or fully qualified"));
   }

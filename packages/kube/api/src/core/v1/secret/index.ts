@@ -22,7 +22,7 @@ export const secret = defineResource<corev1.Secret>({
   table: defineTable<corev1.Secret>([
     name,
     [column("Type", { description: "Type of the Secret." }), ({ type }) => type ?? ""],
-    [column("Data", { description: "Number of entries." }), ({ data }) => String(Object.keys(data ?? {}).length)],
+    [column("Data", { description: "Number of entries." }), ({ data }) => Object.keys(data ?? {}).length],
     age,
   ]),
 });

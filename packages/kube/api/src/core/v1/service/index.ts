@@ -32,8 +32,10 @@ export const service = defineResource<corev1.Service>({
   validateName: (name, isPrefix) => (hasFeature("RelaxedServiceNameValidation") ? nameIsDNSLabel : nameIsDNS1035Label)(name, isPrefix),
   defaults: setServiceDefaults,
   decorate(object) {
-    const { internalTrafficPolicy, ...spec } = object.spec ?? {};
-    return spec.type === "ExternalName" && internalTrafficPolicy !== undefined ? { ...object, spec } : undefined;
+    const { internalTrafficPolicy, ...rest } = object.spec ?? {};
+    const spec = rest.type === "ExternalName" && internalTrafficPolicy !== undefined ? rest : object.spec;
+    if (spec?.clusterIP && !spec.clusterIPs?.length) return { ...object, spec: { ...spec, clusterIPs: [spec.clusterIP] } };
+    return spec === rest ? { ...object, spec } : undefined;
   },
   strategy: withStatus({
     prepareForCreate({ spec }) {

@@ -16,8 +16,8 @@ function formatExternal({ spec, status }: corev1.Service): string {
   if (!spec?.type) return "<unknown>";
   if (spec.type === "ExternalName") return spec.externalName ?? "";
   if (spec.type !== "LoadBalancer") return external.join(",") || "<none>";
-  const ingress = (status?.loadBalancer?.ingress ?? []).map((point) => point.ip || point.hostname || "");
-  return [...ingress.sort(), ...external].join(",") || "<pending>";
+  const ingress = (status?.loadBalancer?.ingress ?? []).flatMap((point) => point.ip || point.hostname || []);
+  return [...new Set(ingress.sort()), ...external].join(",") || "<pending>";
 }
 
 function formatPorts({ spec }: corev1.Service): string {

@@ -35,7 +35,7 @@ export const endpointSlice = defineResource<discoveryv1.EndpointSlice>({
     [column("AddressType"), ({ addressType }) => addressType ?? ""],
     [
       column("Ports"),
-      ({ ports }) => shorten((ports ?? []).map((port) => (port.port === undefined ? port.name || "*" : String(port.port)))),
+      ({ ports }) => shorten((ports ?? []).map((port) => (port.port === undefined ? (port.name ?? "*") : String(port.port)))),
     ],
     [column("Endpoints"), ({ endpoints }) => shorten((endpoints ?? []).flatMap(({ addresses }) => addresses ?? []))],
     age,
@@ -54,6 +54,9 @@ function dropTopology({ endpoints }: discoveryv1.EndpointSlice): void {
   for (const endpoint of endpoints ?? []) delete endpoint.deprecatedTopology;
 }
 
-function warningsOf({ endpoints }: discoveryv1.EndpointSlice): string[] {
+const ownManagers = ["endpointslice-controller.k8s.io", "endpointslicemirroring-controller.k8s.io"];
+
+function warningsOf({ metadata, endpoints }: discoveryv1.EndpointSlice): string[] {
+  if (ownManagers.includes(metadata?.labels?.["endpointslice.kubernetes.io/managed-by"] ?? "")) return [];
   return warnEach(endpoints, FieldPath.of("endpoints"), ({ addresses }, at) => warnEach(addresses, at.child("addresses"), addressWarnings));
 }

@@ -21,9 +21,11 @@ it.each<[discoveryv1.AddressType, string, string[]]>([
   ["IPv4", "169.254.169.254", ["may not be in the link-local range (169.254.0.0/16, fe80::/10)"]],
   ["IPv4", "224.0.0.1", ["may not be in the link-local multicast range (224.0.0.0/24, ff02::/10)"]],
   ["IPv6", "::", ["may not be unspecified (::)"]],
-  ["IPv6", "0:0::1", ["may not be in the loopback range (127.0.0.0/8, ::1/128)"]],
-  ["IPv6", "FEBF::1", ["may not be in the link-local range (169.254.0.0/16, fe80::/10)"]],
+  ["IPv6", "::1", ["may not be in the loopback range (127.0.0.0/8, ::1/128)"]],
+  ["IPv6", "febf::1", ["may not be in the link-local range (169.254.0.0/16, fe80::/10)"]],
   ["IPv6", "::ffff:127.0.0.1", ["must not be an IPv4-mapped IPv6 address"]],
+  ["IPv6", "2001:DB8::1", ['must be in canonical form ("2001:db8::1")']],
+  ["FQDN", `${"a".repeat(64)}.com`, ["must be no more than 63 characters"]],
   ["FQDN", "db", ["should be a domain with at least two segments separated by dots"]],
 ])("an endpoint of type %s at %s", (type, address, messages) => {
   expect(validateSlice(slice({ addresses: [address] }, type)).map((error) => formatFieldError(error).replace(/^.*?".*?": /, ""))).toEqual(

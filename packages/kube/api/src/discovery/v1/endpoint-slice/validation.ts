@@ -14,7 +14,7 @@ import {
   validateImmutable,
 } from "@lenj/apimachinery";
 import type { discoveryv1 } from "@lenj/proto/k8s";
-import { checkEndpointIP, checkIP, familyOf } from "../../../validation/addresses.js";
+import { checkEndpointIP, checkIP, familyOf, nameIsIP } from "../../../validation/addresses.js";
 import { checkEach, checkOneOf, checkOptionalOneOf, checkOptionalRule, checkRule } from "../../../validation/checks.js";
 
 type Slice = discoveryv1.EndpointSlice;
@@ -54,7 +54,7 @@ function validateEndpoint(endpoint: discoveryv1.Endpoint, addressType: string, p
 function validateAddress(address: string, addressType: string, list: FieldPath, path: FieldPath): FieldError[] {
   if (addressType === "FQDN") return validateDomain(address, path);
   if (addressType !== "IPv4" && addressType !== "IPv6") return [];
-  const errors = checkIP(address, path);
+  const errors = addressType === "IPv6" ? checkRule(address, path, nameIsIP) : checkIP(address, path);
   if (errors.length > 0) return errors;
   const family = familyOf(address);
   return [
@@ -67,8 +67,10 @@ function validateDomain(name: string, path: FieldPath): FieldError[] {
   if (name === "") return [required(path)];
   const domain = name.replace(/\.$/, "");
   const errors = checkRule(domain, path, isDNS1123Subdomain);
-  if (errors.length > 0 || domain.includes(".")) return errors;
-  return [invalid(path, domain, "should be a domain with at least two segments separated by dots")];
+  if (errors.length > 0) return errors;
+  if (!domain.includes(".")) return [invalid(path, domain, "should be a domain with at least two segments separated by dots")];
+  const long = domain.split(".").find((label) => isDNS1123Label(label).length > 0);
+  return checkOptionalRule(long, path, isDNS1123Label);
 }
 
 function validateHints(

@@ -19,7 +19,7 @@ export const flowSchema = defineResource<flowcontrolv1.FlowSchema>({
   table: defineTable<flowcontrolv1.FlowSchema>([
     name,
     [column("PriorityLevel"), ({ spec }) => spec?.priorityLevelConfiguration?.name ?? ""],
-    [column("MatchingPrecedence"), ({ spec }) => String(spec?.matchingPrecedence ?? 0)],
+    [column("MatchingPrecedence"), ({ spec }) => spec?.matchingPrecedence ?? 0],
     [column("DistinguisherMethod"), ({ spec }) => spec?.distinguisherMethod?.type ?? "<none>"],
     age,
     [column("MissingPL"), ({ status }) => status?.conditions?.find(({ type }) => type === "Dangling")?.status ?? "?"],

@@ -35,10 +35,10 @@ export const priorityLevelConfiguration = defineResource<flowcontrolv1.PriorityL
   table: defineTable<flowcontrolv1.PriorityLevelConfiguration>([
     name,
     [column("Type"), ({ spec }) => spec?.type ?? ""],
-    [column("NominalConcurrencyShares"), ({ spec }) => String(spec?.limited?.nominalConcurrencyShares ?? "<none>")],
-    [column("Queues"), ({ spec }) => String(spec?.limited?.limitResponse?.queuing?.queues ?? "<none>")],
-    [column("HandSize"), ({ spec }) => String(spec?.limited?.limitResponse?.queuing?.handSize ?? "<none>")],
-    [column("QueueLengthLimit"), ({ spec }) => String(spec?.limited?.limitResponse?.queuing?.queueLengthLimit ?? "<none>")],
+    [column("NominalConcurrencyShares"), ({ spec }) => spec?.limited?.nominalConcurrencyShares ?? "<none>"],
+    [column("Queues"), ({ spec }) => spec?.limited?.limitResponse?.queuing?.queues ?? "<none>"],
+    [column("HandSize"), ({ spec }) => spec?.limited?.limitResponse?.queuing?.handSize ?? "<none>"],
+    [column("QueueLengthLimit"), ({ spec }) => spec?.limited?.limitResponse?.queuing?.queueLengthLimit ?? "<none>"],
     age,
   ]),
 });

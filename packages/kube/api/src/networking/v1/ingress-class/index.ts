@@ -1,5 +1,6 @@
 import { age, column, defineResource, defineTable, name } from "@lenj/apimachinery";
 import type { networkingv1 } from "@lenj/proto/k8s";
+import { hasFeature } from "../../../features.js";
 import { validateIngressClass } from "../class-validation.js";
 
 const gvk = { group: "networking.k8s.io", version: "v1", kind: "IngressClass" } as const;
@@ -15,7 +16,7 @@ export const ingressClass = defineResource<networkingv1.IngressClass>({
   },
   strategy: { validateCreate: (object) => validateIngressClass(object), validateUpdate: validateIngressClass },
   table: defineTable<networkingv1.IngressClass>([
-    name,
+    [name[0], formatName],
     [column("Controller"), ({ spec }) => spec?.controller ?? ""],
     [
       column("Parameters"),
@@ -27,3 +28,8 @@ export const ingressClass = defineResource<networkingv1.IngressClass>({
     age,
   ]),
 });
+
+function formatName({ metadata }: networkingv1.IngressClass): string {
+  const isDefault = metadata?.annotations?.["ingressclass.kubernetes.io/is-default-class"] === "true";
+  return `${metadata?.name ?? ""}${isDefault && hasFeature("ingressClassShowsDefault") ? " (default)" : ""}`;
+}

@@ -14,7 +14,7 @@ import {
 } from "@lenj/apimachinery";
 import type { networkingv1 } from "@lenj/proto/k8s";
 import { hasFeature } from "../../../features.js";
-import { isIPv4, isIPv6 } from "../../../validation/addresses.js";
+import { isLenientIP } from "../../../validation/addresses.js";
 import { checkEach, checkOptionalOneOf, checkOptionalRule, checkRequiredRule, checkRule } from "../../../validation/checks.js";
 
 /** What servers take for another path than the one that is written. */
@@ -58,7 +58,7 @@ function validateHost(host: string, path: FieldPath): FieldError[] {
 
 function validateRule({ host, http }: networkingv1.IngressRule, path: FieldPath): FieldError[] {
   const errors: FieldError[] = [];
-  if (host && (isIPv4(host) || isIPv6(host))) errors.push(invalid(path.child("host"), host, "must be a DNS name, not an IP address"));
+  if (host && isLenientIP(host)) errors.push(invalid(path.child("host"), host, "must be a DNS name, not an IP address"));
   if (host) errors.push(...validateHost(host, path.child("host")));
   if (http === undefined) return errors;
   const paths = path.child("http", "paths");

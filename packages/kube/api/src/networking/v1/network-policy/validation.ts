@@ -11,7 +11,7 @@ import {
   validateLabelSelector,
 } from "@lenj/apimachinery";
 import type { networkingv1 } from "@lenj/proto/k8s";
-import { addressWarnings, checkCIDR, isStrictSubset } from "../../../validation/addresses.js";
+import { addressWarnings, checkCIDR, isStrictSubset, standardCIDR } from "../../../validation/addresses.js";
 import { checkEach, checkOptionalOneOf, checkPort } from "../../../validation/checks.js";
 import { warnEach } from "../../../validation/warnings.js";
 
@@ -64,7 +64,7 @@ function validateIPBlock({ cidr = "", except }: networkingv1.IPBlock, path: Fiel
   if (cidr === "") return [required(path.child("cidr"))];
   return [
     ...checkCIDR(cidr, path.child("cidr")),
-    ...checkEach(except, path.child("except"), (range, at) => [
+    ...checkEach(standardCIDR(cidr) === undefined ? [] : except, path.child("except"), (range, at) => [
       ...checkCIDR(range, at),
       ...(isStrictSubset(range, cidr) === false ? [invalid(at, range, "must be a strict subset of `cidr`")] : []),
     ]),

@@ -1,9 +1,14 @@
 import {
+  age,
+  column,
   defineResource,
+  defineTable,
   type FieldError,
   FieldPath,
+  formatAge,
   formatTime,
   isDNS1123Label,
+  name,
   type RequestContext,
   statusSubresource,
   tooMany,
@@ -38,11 +43,21 @@ export const deviceTaintRule = defineResource<Rule>({
       validateUpdate: validateStatus,
     }),
   ],
+  table: defineTable<Rule>([
+    name,
+    [column("Key"), ({ spec }) => spec.taint.key],
+    [column("Value"), ({ spec }) => spec.taint.value ?? ""],
+    [column("Effect"), ({ spec }) => spec.taint.effect],
+    [column("TimeAdded"), ({ spec }, nowMs) => formatAge(spec.taint.timeAdded, nowMs)],
+    age,
+  ]),
 });
 
 function dateTaint({ spec }: Rule, old: Rule | undefined, { clock }: RequestContext): void {
-  const before = old?.spec.taint.effect === spec.taint.effect ? old.spec.taint.timeAdded : undefined;
-  spec.taint.timeAdded ??= before ?? formatTime(clock.wallMs());
+  const { effect, timeAdded } = old?.spec.taint ?? spec.taint;
+  // A new effect starts the time anew, unless the writer has set another.
+  if (spec.taint.timeAdded === undefined || (effect !== spec.taint.effect && timeAdded === spec.taint.timeAdded))
+    spec.taint.timeAdded = formatTime(clock.wallMs());
 }
 
 function validateStatus({ status: { conditions = [] } = {} }: Rule): FieldError[] {

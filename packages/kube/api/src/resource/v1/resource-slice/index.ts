@@ -13,8 +13,8 @@ export const resourceSlice = defineResource<resourcev1.ResourceSlice>({
   hasGeneration: true,
   returnsDeletedObject: true,
   strategy: {
-    prepareForCreate: (slice, context) => dateTaints(slice, undefined, context),
-    prepareForUpdate: dateTaints,
+    prepareForCreate: dateTaints,
+    prepareForUpdate: (slice, _old, context) => dateTaints(slice, context),
     validateCreate: (slice) => validateResourceSlice(slice),
     validateUpdate: validateResourceSlice,
     ...alwaysWarnings(({ spec }: resourcev1.ResourceSlice) =>
@@ -37,12 +37,6 @@ export const resourceSlice = defineResource<resourcev1.ResourceSlice>({
   ]),
 });
 
-/** A taint without a time gets that of the same taint in the stored slice, or the present. */
-function dateTaints({ spec }: resourcev1.ResourceSlice, old: resourcev1.ResourceSlice | undefined, { clock }: RequestContext): void {
-  for (const { name, taints = [] } of spec?.devices ?? [])
-    for (const taint of taints) {
-      const before = old?.spec?.devices?.find((device) => device.name === name)?.taints;
-      taint.timeAdded ??=
-        before?.find(({ key, effect }) => key === taint.key && effect === taint.effect)?.timeAdded ?? formatTime(clock.wallMs());
-    }
+function dateTaints({ spec }: resourcev1.ResourceSlice, { clock }: RequestContext): void {
+  for (const taint of (spec?.devices ?? []).flatMap(({ taints = [] }) => taints)) taint.timeAdded ??= formatTime(clock.wallMs());
 }

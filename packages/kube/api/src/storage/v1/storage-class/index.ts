@@ -31,7 +31,7 @@ export const storageClass = defineResource<storagev1.StorageClass>({
     [column("Provisioner"), ({ provisioner }) => provisioner ?? ""],
     [column("ReclaimPolicy"), ({ reclaimPolicy }) => reclaimPolicy ?? "Delete"],
     [column("VolumeBindingMode"), ({ volumeBindingMode }) => volumeBindingMode ?? "Immediate"],
-    [column("AllowVolumeExpansion"), ({ allowVolumeExpansion }) => String(allowVolumeExpansion ?? false)],
+    [column("AllowVolumeExpansion"), ({ allowVolumeExpansion }) => allowVolumeExpansion ?? false],
     age,
   ]),
 });

@@ -10,11 +10,17 @@ export const storageVersionMigration = defineResource<Migration>({
   plural: "storageversionmigrations",
   scope: "Cluster",
   storageVersionHash: "pCjmmKOkLy4=",
+  allowUnconditionalUpdate: false,
   strategy: withStatus<Migration>({ validateCreate: (object) => validateMigration(object), validateUpdate: validateMigration }),
   subresources: [statusSubresource<Migration>(gvk, { keepMetadata: "all", validateUpdate: validateMigrationStatus })],
   table: defineTable<Migration>([
     name,
     [column("Resource"), ({ spec }) => [spec?.resource?.resource, spec?.resource?.group].filter((part) => part).join(".")],
-    [column("Status"), ({ status }) => status?.conditions?.findLast(({ status: is }) => is === "True")?.type ?? "Unknown"],
+    [
+      column("Status"),
+      ({ status }) =>
+        status?.conditions?.findLast(({ type, status: is }) => is === "True" && ["Running", "Failed", "Succeeded"].includes(type))?.type ??
+        "Unknown",
+    ],
   ]),
 });
