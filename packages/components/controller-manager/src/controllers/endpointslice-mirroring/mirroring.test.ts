@@ -41,6 +41,10 @@ describe("planMirror()", () => {
     expect(actions).toMatchObject([{ object: { endpoints: [{ addresses: ["fd00::1"] }] } }]);
   });
 
+  it("counts both families against the limit of a subset", () => {
+    expect(plan(endpoints([subset(["10.0.0.1", "fd00::1"], 80)]), [], 1).actions).toHaveLength(1);
+  });
+
   it("says what it leaves out", () => {
     const { events, actions } = plan(endpoints([subset(["10.0.0.1", "10.0.0.2", "10.0.0.300"], 80)]), [], 1);
     expect(events?.map(({ reason }) => reason)).toEqual(["InvalidIPAddress", "TooManyAddressesToMirror"]);

@@ -41,14 +41,12 @@ interface Group {
 export function planMirror(observed: ObservedEndpoints): Plan {
   const { object, slices, unwanted, endpointsPerSubsetMax } = observed;
   if (unwanted !== undefined) return { actions: slices.map((slice) => removal(slice, unwanted)) };
-  const { groups, invalidCount } = groupAddresses(object);
+  const { groups, invalidCount, skippedCount } = groupAddresses(object, endpointsPerSubsetMax);
   const actions: Action[] = [];
   const spare = new Set(slices);
-  let skippedCount = 0;
   const missing: discoveryv1.EndpointSlice[] = [];
   for (const { type, ports, endpoints } of groups) {
-    skippedCount += Math.max(0, endpoints.length - endpointsPerSubsetMax);
-    const wanted = sliceFor(object, type, ports, endpoints.slice(0, endpointsPerSubsetMax));
+    const wanted = sliceFor(object, type, ports, endpoints);
     const current = slices.find((slice) => spare.has(slice) && slice.addressType === type && isSameJSON(slice.ports ?? [], ports));
     if (current === undefined) missing.push(wanted);
     else {
@@ -69,19 +67,24 @@ export function planMirror(observed: ObservedEndpoints): Plan {
   return { actions, events: limitEvents(invalidCount, skippedCount, endpointsPerSubsetMax) };
 }
 
-function groupAddresses({ subsets = [] }: corev1.Endpoints): { groups: Group[]; invalidCount: number } {
+function groupAddresses(
+  { subsets = [] }: corev1.Endpoints,
+  perSubsetMax: number,
+): { groups: Group[]; invalidCount: number; skippedCount: number } {
   const groups: Group[] = [];
   let invalidCount = 0;
+  let skippedCount = 0;
   for (const { addresses = [], notReadyAddresses = [], ports = [] } of repackSubsets(subsets)) {
     const all = [...addresses.map((one) => endpointOf(one, true)), ...notReadyAddresses.map((one) => endpointOf(one, false))];
     const valid = all.filter(({ addresses: [ip = ""] }) => parseIP(ip) !== undefined);
     invalidCount += all.length - valid.length;
+    skippedCount += valid.splice(perSubsetMax).length;
     for (const type of ["IPv4", "IPv6"] as const) {
       const endpoints = valid.filter(({ addresses: [ip = ""] }) => ip.includes(":") === (type === "IPv6"));
       if (endpoints.length > 0) groups.push({ type, ports: sortSlicePorts(ports.map(slicePort)), endpoints });
     }
   }
-  return { groups, invalidCount };
+  return { groups, invalidCount, skippedCount };
 }
 
 function slicePort({ name, port, protocol, appProtocol }: corev1.EndpointPort): discoveryv1.EndpointPort {

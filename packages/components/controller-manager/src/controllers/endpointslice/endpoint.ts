@@ -36,7 +36,7 @@ export function endpointFor(
   const hints = isReady ? hintsFor(service.spec?.trafficDistribution, nodeName, zone) : undefined;
   const { name = "", namespace = "", uid = "" } = pod.metadata ?? {};
   return {
-    addresses: [standardIP(address) ?? address],
+    addresses: [address],
     conditions: {
       ready: isReady,
       serving: isServing,
@@ -62,7 +62,9 @@ function hintsFor(distribution: string | undefined, nodeName: string, zone: stri
 
 export function addressOf(pod: corev1.Pod, type: AddressType): string | undefined {
   const addresses = pod.status?.podIPs?.map((entry) => entry.ip) ?? [pod.status?.podIP];
-  return addresses.find((address) => address !== undefined && address !== "" && address.includes(":") === (type === "IPv6"));
+  return addresses
+    .map((address = "") => standardIP(address) ?? address)
+    .find((address) => address !== "" && address.includes(":") === (type === "IPv6"));
 }
 
 /** Pods of a headless Service that name it as their subdomain get a DNS name of their own. */
