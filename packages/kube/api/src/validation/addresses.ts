@@ -6,7 +6,7 @@ import { hasFeature } from "../features.js";
 const octet = "(?:25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])";
 const ipv4Pattern = new RegExp(`^${octet}(?:\\.${octet}){3}$`);
 
-export function isIPv4(value: string): boolean {
+function isIPv4(value: string): boolean {
   return ipv4Pattern.test(value);
 }
 
