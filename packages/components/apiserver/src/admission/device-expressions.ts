@@ -26,6 +26,8 @@ export function mistakesOfSelectors(resource: string, object: KubeObject, old: K
 
 function mistakesOfClaim(spec: resourcev1.ResourceClaimSpec | undefined, path: FieldPath): FieldError[] {
   return (spec?.devices?.requests ?? []).flatMap(({ exactly, firstAvailable = [] }, position) => {
+    // The kind's own validation refuses a request with both, and looks into neither.
+    if (exactly !== undefined && firstAvailable.length > 0) return [];
     const at = path.child("devices", "requests").index(position);
     return [
       ...mistakesIn(exactly?.selectors, at.child("exactly", "selectors")),

@@ -60,6 +60,22 @@ it("gives the dry run of a Service the network's address, or one that is taken",
   expect(await addressOf("?dryRun=All", "b")).toMatch(/\.0\.0$/);
 });
 
+it("shows clusterIPs for an ExternalName that was stored with a clusterIP alone", async () => {
+  await send("POST", `${core}/services`, { metadata, spec: { ports: [{ port: 80 }] } });
+  const spec = { type: "ExternalName", externalName: "example.com", clusterIP: "192.0.2.1" };
+  expect((await send("PUT", `${core}/services/a`, { metadata, spec })).document).toHaveProperty("spec.clusterIPs", ["192.0.2.1"]);
+});
+
+it("compiles no selector of a device request that has both forms", async () => {
+  const exactly = { deviceClassName: "c", selectors: [{ cel: { expression: "(" } }] };
+  const requests = [{ name: "r", exactly, firstAvailable: [{ name: "s", ...exactly }] }];
+  const { document } = await send("POST", "/apis/resource.k8s.io/v1/namespaces/default/resourceclaims", {
+    metadata,
+    spec: { devices: { requests } },
+  });
+  expect(document["details"]["causes"]).toMatchObject([{ field: "spec.devices.requests[0]" }]);
+});
+
 it("looks for the object before it parses a patch", async () => {
   expect((await send("merge", `${core}/configmaps/a`, "{")).code).toBe(404);
   await send("POST", `${core}/configmaps`, { metadata });
@@ -125,7 +141,7 @@ it("shows a bookmark in a Table as the row of an empty object, and no Roles as n
   const watch = server.front.watch(`${core}/configmaps?watch=true&allowWatchBookmarks=true`, { headers });
   await send("GET", `${core}/configmaps`);
   await watch.stop();
-  expect(watch.events).toMatchObject([{ type: "BOOKMARK", object: { rows: [{ cells: ["", "0", "<unknown>"] }] } }]);
+  expect(watch.events).toMatchObject([{ type: "BOOKMARK", object: { rows: [{ cells: ["", 0, "<unknown>"] }] } }]);
 });
 
 it("reads a body in the version that it names before it refuses that version", async () => {
