@@ -93,6 +93,8 @@ function flagsOf(document: Record<string, unknown>): Partial<SchedulerOptions> {
   const { leaderElect } = election;
   if (leaderElect !== undefined && typeof leaderElect !== "boolean")
     throw new Error(`leaderElection.leaderElect must be true or false, got ${JSON.stringify(leaderElect)}`);
+  if (leaderElect !== false && (election["resourceLock"] || "leases") !== "leases")
+    throw new Error('leaderElection.resourceLock: must be "leases"');
   const flagName = (field: string): string => `leaderElect${field[0]?.toUpperCase()}${field.slice(1)}`;
   return Object.fromEntries([
     ["kubeApiQps", qps],

@@ -34,8 +34,8 @@ export interface BinderPorts {
 export class Binder {
   readonly #ports: BinderPorts;
   #underWay = 0;
-  /** Pods that wait for volumes or devices, and have not been preempted. */
-  readonly #waiting = new Set<string>();
+  /** UIDs of the pods that wait for volumes or devices, and have not been preempted. */
+  readonly #waiting = new Set<string | undefined>();
 
   constructor(ports: BinderPorts) {
     this.#ports = ports;
@@ -48,7 +48,7 @@ export class Binder {
 
   /** Ends the binding of a pod that still waits for volumes or devices. False: it is too late for that. */
   cancel(pod: corev1.Pod): boolean {
-    return this.#waiting.delete(objectName(pod));
+    return this.#waiting.delete(pod.metadata?.uid);
   }
 
   /** `write` lets an extender bind the pod, and says whether one did. False: the pod has no node after all. */
@@ -62,9 +62,10 @@ export class Binder {
     const { cache, client, logger } = this.#ports;
     const { pod, causes = [] } = queued;
     const { namespace = "", name = "", uid } = pod.metadata ?? {};
+    let isBinding = false;
     try {
       if (preparations.length > 0) {
-        this.#waiting.add(objectName(pod));
+        this.#waiting.add(uid);
         if (isGateOn("NominatedNodeNameForExpectation", this.#ports.emulation ?? defaultEmulation)) await this.#announce(pod, node, stop);
         const cause = { revisions: causes, because: `pod ${name} needs it on ${node}` };
         for (const preparation of preparations)
@@ -74,6 +75,7 @@ export class Binder {
         if (!this.cancel(pod)) throw new Error("preempted by DefaultPreemption");
       }
       this.#underWay += 1;
+      isBinding = true;
       try {
         const binding: corev1.Binding = {
           apiVersion: "v1",
@@ -88,18 +90,23 @@ export class Binder {
       return true;
     } catch (error) {
       this.cancel(pod);
-      for (const { claim } of stop.aborted || isConflict(error) ? [] : preparations.flatMap(({ claimWrites = [] }) => claimWrites))
+      const { message, cause = error } = error as Error;
+      for (const { claim } of stop.aborted || (isBinding && isConflict(cause))
+        ? []
+        : preparations.flatMap(({ claimWrites = [] }) => claimWrites))
         await unreserveClaim(client, claim, uid).catch((error: unknown) => logger.debug("Failed to unreserve claim", { error }));
       cache.forget(pod);
       for (const { volumes, devices } of preparations) {
         cache.volumes.giveBack(volumes);
         if (devices !== undefined) cache.devices.giveBack(devices);
       }
-      // Gone or already bound: the watch takes it out of the queue.
-      if (isNotFound(error) || isConflict(error)) return false;
-      const { message } = error as Error;
+      const now = cache.pod(objectName(pod));
+      const isSame = now?.metadata?.uid === uid;
+      if (stop.aborted || (now !== undefined && !isSame && !now.spec?.nodeName)) return false;
       logger.warn("Failed to bind pod", { pod: objectName(pod), node, error: message });
-      if (!stop.aborted && cache.pod(objectName(pod))?.metadata?.uid === uid) this.#ports.onFailure(queued, message);
+      // Gone or already bound: its status is not ours to write, and the watch takes it out of the queue.
+      if (!isSame || (isBinding && (isNotFound(cause) || isConflict(cause)))) this.#ports.recordEvent(pod, "FailedScheduling", message);
+      else this.#ports.onFailure(queued, message);
       return false;
     }
   }
@@ -107,7 +114,6 @@ export class Binder {
   async #create(binding: corev1.Binding, cause: WriteCause): Promise<void> {
     const { namespace = "", name = "" } = binding.metadata ?? {};
     await this.#ports.client.create(resources.pods, binding, { namespace, name, subresource: "binding", cause }).catch((error: unknown) => {
-      if (isNotFound(error) || isConflict(error)) throw error;
       throw new Error(`running Bind plugin "DefaultBinder": ${messageOf(error)}`, { cause: error });
     });
   }
@@ -147,8 +153,11 @@ export class Binder {
     for (const write of claimWrites ?? []) await writeClaim(this.#ports, write, stop);
     if (awaitsConditions) recordEvent(pod, "BindingConditionsPending", `waiting for binding conditions for device on node ${node}`);
     const deadlineMs = clock.monotonicMs() + waitMaxMs;
-    while (this.#waiting.has(objectName(pod)) && !isReady(cache.volumes)) {
-      if (cache.pod(objectName(pod))?.metadata?.uid !== pod.metadata?.uid) throw new Error("pod does not exist any more");
+    while (this.#waiting.has(pod.metadata?.uid)) {
+      const now = cache.pod(objectName(pod));
+      if (isReady(cache.volumes, { hasNode: cache.hasNode(node), hasPod: now !== undefined })) return;
+      // The API server will refuse its binding.
+      if (now?.metadata?.uid !== pod.metadata?.uid) return;
       if (clock.monotonicMs() > deadlineMs) throw new Error(timeoutMessage);
       await delay(clock, PREBIND_POLL_MS, stop);
     }

@@ -35,6 +35,8 @@ it("writes events of the newer form, and counts a series at its second event and
   expect(counts).toEqual([undefined, 2, 2, 2]);
   clock.advance(360_001);
   expect((await written())[0]).toMatchObject({ series: { count: 4 }, message: `${"x".repeat(1_020)} ...` });
+  writer.record({ metadata: { namespace: "shop", name: "x".repeat(253), uid: "long" } }, "Scheduled", "");
+  expect((await written()).map(({ metadata }) => metadata?.name?.split(".")[0])).toContain("long");
   await writer.close();
   await server.close();
 });

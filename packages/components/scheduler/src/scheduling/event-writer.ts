@@ -20,6 +20,8 @@ const RECENT_MAX = 4_096;
 const ATTEMPTS_MAX = 12;
 const RETRY_AFTER_MS = 10_000;
 const NOTE_LENGTH_MAX = 1_024;
+/** A longer name leaves no space for the time in the name of an event. */
+const POD_NAME_LENGTH_MAX = 236;
 /** A series ends after this time without an event. */
 const FINISH_MS = 360_000;
 /** Every so many checks for ended series, the others are written too, so that they do not expire. */
@@ -82,14 +84,14 @@ export class EventWriter {
 
   #newEvent(...[pod, reason, note, preemptor]: Parameters<RecordEvent>): eventsv1.Event {
     const { clock, hostname } = this.#ports;
-    const { namespace = "", name = "" } = pod.metadata ?? {};
+    const { namespace = "", name = "", uid } = pod.metadata ?? {};
     const reportingController = (preemptor ?? pod).spec?.schedulerName ?? "default-scheduler";
     // Nanoseconds as upstream; the sequence keeps names apart that fall into one millisecond.
     const stamp = BigInt(Math.floor(clock.wallMs())) * 1_000_000n + BigInt(this.#sequence++ % 1_000_000);
     return {
       apiVersion: "events.k8s.io/v1",
       kind: "Event",
-      metadata: { name: `${name}.${stamp.toString(16)}`, namespace },
+      metadata: { name: `${name.length > POD_NAME_LENGTH_MAX ? uid : name}.${stamp.toString(16)}`, namespace },
       eventTime: formatMicroTime(clock.wallMs()),
       reportingController,
       reportingInstance: `${reportingController}-${hostname}`,

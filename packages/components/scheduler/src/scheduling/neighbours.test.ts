@@ -70,3 +70,14 @@ it("tries a pod again that changed while an extender was asked about it", async 
   answers[1]?.({ NodeNames: ["n1"] });
   expect(askedCount).toBe(2);
 });
+
+it("tries a pod again on a new node when its disk is taken on the others", async () => {
+  loop = await start(["n1"]);
+  const volumes = [{ name: "v", awsElasticBlockStore: { volumeID: "disk" } }];
+  await loop.client.seed(resources.pods, small("a", { volumes, nodeName: "n1" }), small("b", { volumes }));
+  await loop.pass(0);
+  expect(loop.events).toEqual(["FailedScheduling b"]);
+  await loop.client.seed<corev1.Node>(resources.nodes, { metadata: { name: "n2" }, status: { allocatable: { cpu: "1", pods: "1" } } });
+  await loop.pass(2_000);
+  expect(loop.read("b")?.spec?.nodeName).toBe("n2");
+});

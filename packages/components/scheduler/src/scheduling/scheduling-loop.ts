@@ -147,7 +147,12 @@ export class SchedulingLoop {
 
   async #schedule(queued: QueuedPod): Promise<void> {
     const { random, clock, emulation } = this.options;
-    const { pod } = queued;
+    const { pod, key } = queued;
+    if (this.#cache.pod(key)?.metadata?.deletionTimestamp !== undefined) {
+      this.#recordFailure(queued, `skip schedule deleting pod: ${key}`);
+      this.#queue.remove(key);
+      return;
+    }
     const { plugins, schedulerName, percentageOfNodesToScore } = this.#profileOf(pod);
     const placed = placePod(pod);
     const snapshot = { ...this.#cache.snapshot(), nowMs: clock.wallMs(), emulation };
@@ -247,7 +252,7 @@ export class SchedulingLoop {
       logger.info("Bound pod", { verb: "bind", pod: key, node, attempts });
       recordEvent(pod, "Scheduled", `Successfully assigned ${key} to ${node}`);
     } else {
-      this.#queue.requeueFailed(key);
+      if (this.#cache.pod(key)?.metadata?.uid === pod.metadata?.uid) this.#queue.requeueFailed(key);
       // The room that it had taken may do for others.
       this.#onEvent("PodDelete", { pod });
     }

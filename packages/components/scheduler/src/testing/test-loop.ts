@@ -5,6 +5,7 @@ import { SeededRandom, silentLogger } from "@lenj/base";
 import { ManualClock } from "@lenj/base/testing";
 import { InformerFactory, resources } from "@lenj/client";
 import { FaultyClient, settle } from "@lenj/client/testing";
+import type { Emulation } from "@lenj/component-base/emulation";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Plugin } from "@lenj/scheduler-framework";
 import type { Profile } from "@lenj/scheduler-framework/config";
@@ -18,6 +19,8 @@ export interface TestLoop {
   readonly link: FaultyClient;
   /** Such as "Scheduled web". */
   readonly events: string[];
+  /** The messages of the events. */
+  readonly notes: string[];
   /** The node of each decision so far. */
   readonly chosen: string[];
   pass(ms: number): Promise<void>;
@@ -29,12 +32,13 @@ export async function start(
   nodes: readonly string[],
   extenders: readonly Extender[] = [],
   more: readonly Profile[] = [],
+  emulation?: Emulation,
 ): Promise<TestLoop> {
   const clock = new ManualClock();
   const client = await TestServer.start({ clock });
   const random = new SeededRandom(1);
   const informers = new InformerFactory({ client, clock, random, freeze: true });
-  const events: string[] = [];
+  const [events, notes]: [string[], string[]] = [[], []];
   for (const name of nodes)
     await client.seed(resources.nodes, {
       metadata: { name },
@@ -50,11 +54,15 @@ export async function start(
     random,
     logger: silentLogger,
     metrics: new Registry(),
-    recordEvent: ({ metadata }, reason) => events.push(`${reason} ${metadata?.name}`),
+    recordEvent: ({ metadata }, reason, note) => {
+      events.push(`${reason} ${metadata?.name}`);
+      notes.push(note);
+    },
     profiles: [{ schedulerName: "default-scheduler", plugins: [...defaultPlugins, witness], isPreempting: true }, ...more],
     initialBackoffMs: 1_000,
     maxBackoffMs: 10_000,
     extenders,
+    emulation,
   });
   informers.start();
   const stop = new AbortController();
@@ -72,7 +80,7 @@ export async function start(
   };
   const read = (name: string): corev1.Pod | undefined =>
     client.objects<corev1.Pod>(resources.pods).find(({ metadata }) => metadata?.name === name);
-  return { client, link, events, chosen, pass, close, read };
+  return { client, link, events, notes, chosen, pass, close, read };
 }
 
 export const pod = (name: string, priority: number, cpu = "800m", spec: Partial<corev1.PodSpec> = {}): corev1.Pod => ({

@@ -105,6 +105,10 @@ export class ClusterCache {
     return this.#pods.lister.list();
   }
 
+  hasNode(name: string): boolean {
+    return this.#table.node(name) !== undefined;
+  }
+
   podsOfNode(node: string): readonly corev1.Pod[] {
     return this.#table.node(node)?.pods.map((placed) => placed.pod) ?? [];
   }
@@ -117,9 +121,9 @@ export class ClusterCache {
 
   forget(pod: corev1.Pod): void {
     const key = objectName(pod);
-    // The watch may have shown the binding before its answer came back as an error.
-    if (this.pod(key)?.spec?.nodeName) return;
-    this.#table.remove(key);
+    // The watch may have shown the binding before its answer came back as an error, or another pod of this name.
+    const now = this.pod(key);
+    if (now === undefined || (now.metadata?.uid === pod.metadata?.uid && !now.spec?.nodeName)) this.#table.remove(key);
   }
 
   snapshot(): NodeSnapshot {
@@ -163,10 +167,12 @@ export class ClusterCache {
       if (before?.spec?.nodeName && hasShrunk(before, pod)) this.#onCapacityFreed(pod, nodeName);
       return;
     }
-    if (!this.schedulerNames.has(pod.spec?.schedulerName ?? "default-scheduler") || pod.metadata?.deletionTimestamp !== undefined) {
+    if (!this.schedulerNames.has(pod.spec?.schedulerName ?? "default-scheduler")) {
       this.handlers.onPodGone(key);
       return;
     }
+    // A terminating pod stays where it is in the queue.
+    if (before !== undefined && pod.metadata?.deletionTimestamp !== undefined) return;
     // Our own condition on the pod is no news about it.
     const hasNewClaims = before?.status?.resourceClaimStatuses?.length !== pod.status?.resourceClaimStatuses?.length;
     if (before === undefined || before.metadata?.generation !== pod.metadata?.generation || hasNewClaims || !sameLabels(before, pod))

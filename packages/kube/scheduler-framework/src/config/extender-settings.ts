@@ -63,7 +63,8 @@ function parseExtender(value: unknown, path: string, parseDuration: (text: strin
     const at = `${path}.managedResources[${position}]`;
     const resource = fieldsOf(one, at, ["name", "ignoredByScheduler"]);
     const name = textOf(resource, at, "name");
-    if (!name.includes("/")) throw new Error(`${at}.name: ${JSON.stringify(name)} is not the name of an extended resource`);
+    if (!name.includes("/") || name.includes("kubernetes.io/"))
+      throw new Error(`${at}.name: ${JSON.stringify(name)} is not the name of an extended resource`);
     return { name, isIgnored: resource["ignoredByScheduler"] === true };
   });
   const timeout = textOf(fields, path, "httpTimeout");

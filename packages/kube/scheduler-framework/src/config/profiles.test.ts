@@ -43,7 +43,7 @@ describe("parseConfiguration()", () => {
     [{ profiles: {} }, "profiles: must be a list"],
     [{ profiles: [{ schedulerName: "a" }, { schedulerName: "a" }] }, 'profiles: schedulerName "a" is a duplicate'],
     [
-      { profiles: [{ plugins: { score: { disabled: [{ name: "Nonsense" }] } } }] },
+      { profiles: [{ plugins: { score: { enabled: [{ name: "Nonsense" }] } } }] },
       'profiles[0].plugins.score: plugin "Nonsense" does not exist',
     ],
     [{ podMaxBackoffSeconds: "soon" }, "podMaxBackoffSeconds: must be a number of seconds greater than 0"],
@@ -74,7 +74,7 @@ it("takes empty lists and a weight of 0 for the defaults", () => {
   expect(read({ profiles: [] })).toEqual(read({}));
   const { NodeResourcesFit: fit, NodeResourcesBalancedAllocation: balance } = configurablePlugins;
   const scoreWith = (resources: readonly object[]): unknown[] =>
-    [fit?.({ scoringStrategy: { resources } }, ""), balance?.({ resources }, "")].map(
+    [fit?.({ scoringStrategy: { type: "LeastAllocated", resources } }, ""), balance?.({ resources }, "")].map(
       (one) => one && scoresOf(one, pod({ requests: { cpu: "100m" } }), snapshotOf([node("a")])),
     );
   const both = (weight: number): object[] => ["cpu", "memory"].map((name) => ({ name, weight }));

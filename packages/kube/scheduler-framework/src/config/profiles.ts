@@ -169,7 +169,7 @@ function parseProfile(value: unknown, path: string, available: readonly Plugin[]
   const sets = Object.keys(points).map(
     (point) => [point, fieldsOf(given[point] ?? {}, `${path}.plugins.${point}`, ["enabled", "disabled"]) as PluginSet] as const,
   );
-  const known = new Set([...available.map(({ name }) => name), ...fixed, PREEMPTION, "*"]);
+  const known = new Set([...available.map(({ name }) => name), ...fixed, PREEMPTION]);
   const chosen = new Map(available.map((plugin) => [plugin.name, plugin]));
   let isPreempting = true;
   for (const [name, own] of [
@@ -184,8 +184,8 @@ function parseProfile(value: unknown, path: string, available: readonly Plugin[]
   }
   for (const [point, { enabled = [], disabled = [] }] of sets) {
     const at = `${path}.plugins.${point}`;
-    for (const { name = "" } of [...enabled, ...disabled])
-      if (!known.has(name)) throw new Error(`${at}: plugin ${JSON.stringify(name)} does not exist`);
+    // Files disable plugins that a later release no longer has.
+    for (const { name = "" } of enabled) if (!known.has(name)) throw new Error(`${at}: plugin ${JSON.stringify(name)} does not exist`);
     for (const { name = "" } of disabled) {
       if (fixed.has(name)) throw new Error(`${at}.disabled: ${name} cannot be disabled`);
       if (name === PREEMPTION || (name === "*" && (point === "postFilter" || point === "multiPoint"))) isPreempting = false;

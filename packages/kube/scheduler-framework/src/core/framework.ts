@@ -55,7 +55,7 @@ export interface Preparation {
   /** Merge patches. */
   readonly writes: readonly { readonly resource: GroupVersionResource; readonly key: ObjectKey; readonly body: object }[];
   /** Whether the pod can be bound now. Throws if it never can. */
-  isReady(view: VolumeView): boolean;
+  isReady(view: VolumeView, cached: { readonly hasNode: boolean; readonly hasPod: boolean }): boolean;
   /** How long to wait for `isReady`, in milliseconds. Default: ten minutes. */
   readonly waitMaxMs?: number;
   /** The error after that time. */

@@ -133,25 +133,15 @@ function sumContainers(pod: corev1.Pod, requestsOf: (container: corev1.Container
   return peakNeed(pod.spec, requestsOf, { nothing: noResources, add: addResources, max: maxResources });
 }
 
-/** What the pod asks for as a whole replaces the sum over its containers. A limit alone counts where no container asks. */
+/** What the pod asks for as a whole replaces the sum over its containers, even if it is zero. */
 function withPodLevel(containers: ResourceAmounts, pod: corev1.Pod): ResourceAmounts {
   const resources = pod.spec?.resources;
-  if (resources === undefined) return containers;
-  const requests = parseResources(resources.requests);
+  if (resources?.requests === undefined) return containers;
   const held = duringResize(pod, resources, pod.status);
-  const limits = parseResources(resources.limits);
-  const choose = (request: number, limit: number, sum: number): number => request || sum || limit;
-  const hugePages = [...new Set([...requests.scalars.keys(), ...limits.scalars.keys()])].filter((name) => name.startsWith("hugepages-"));
   return {
     ...containers,
-    milliCPU: choose(requests.milliCPU && held.milliCPU, limits.milliCPU, containers.milliCPU),
-    memoryBytes: choose(requests.memoryBytes && held.memoryBytes, limits.memoryBytes, containers.memoryBytes),
-    scalars: new Map([
-      ...containers.scalars,
-      ...hugePages.map((name): [string, number] => [
-        name,
-        choose(requests.scalars.get(name) ?? 0, limits.scalars.get(name) ?? 0, containers.scalars.get(name) ?? 0),
-      ]),
-    ]),
+    ...("cpu" in resources.requests && { milliCPU: held.milliCPU }),
+    ...("memory" in resources.requests && { memoryBytes: held.memoryBytes }),
+    scalars: new Map([...containers.scalars, ...parseResources(resources.requests).scalars]),
   };
 }

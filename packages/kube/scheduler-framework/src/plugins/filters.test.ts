@@ -5,7 +5,7 @@ import { interPodAffinity } from "./inter-pod-affinity/inter-pod-affinity.js";
 import { nodeAffinity } from "./node-affinity/node-affinity.js";
 import { nodeName } from "./node-name/node-name.js";
 import { nodePorts } from "./node-ports/node-ports.js";
-import { nodeResourcesFit } from "./node-resources-fit/node-resources-fit.js";
+import { nodeResourcesFit, parseNodeResourcesFit } from "./node-resources-fit/node-resources-fit.js";
 import { nodeUnschedulable } from "./node-unschedulable/node-unschedulable.js";
 import { podTopologySpread } from "./pod-topology-spread/pod-topology-spread.js";
 import { schedulingGates } from "./scheduling-gates/scheduling-gates.js";
@@ -35,6 +35,19 @@ describe("NodeResourcesFit", () => {
     [{ cpu: "2", memory: "2Gi" }, ["Insufficient cpu", "Insufficient memory"]],
   ])("with requests %j says %j", (requests, reasons) => {
     expect(reasonsOf(nodeResourcesFit, pod({ requests }), snapshotOf([full]))).toEqual(reasons.length === 0 ? {} : { n: reasons });
+  });
+
+  it("ignores only extended resources", () => {
+    const ignoredResources = ["hugepages-2Mi", "kubernetes.io/a", "example.com/b"];
+    const wanted = pod({ requests: Object.fromEntries(ignoredResources.map((name) => [name, "1"])) });
+    expect(reasonsOf(parseNodeResourcesFit({ ignoredResources }, ""), wanted, snapshotOf([full]))).toEqual({
+      n: ["Insufficient hugepages-2Mi", "Insufficient kubernetes.io/a"],
+    });
+  });
+
+  it("takes a pod-level request of zero as it is, whatever the limit", () => {
+    const wanted = pod({ spec: { resources: { requests: { cpu: "0" }, limits: { cpu: "2" } } } });
+    expect(reasonsOf(nodeResourcesFit, wanted, snapshotOf([full]))).toEqual({});
   });
 
   it("counts pods, and knows that evicting helps only where the node is large enough", () => {
@@ -205,7 +218,7 @@ describe("what a pod takes", () => {
   it.each<[string, corev1.ResourceRequirements, number, number]>([
     ["its own requests replace the sum of its containers", { requests: { cpu: "64" } }, 64_000, 100 * 2 ** 20],
     ["what it does not name is summed", { requests: { memory: "1Gi" } }, 500, 2 ** 30],
-    ["a limit counts only where no container asks", { limits: { cpu: "4", "hugepages-2Mi": "4Mi" } }, 500, 100 * 2 ** 20],
+    ["huge pages count, and limits do not", { requests: { "hugepages-2Mi": "4Mi" }, limits: { cpu: "4" } }, 500, 100 * 2 ** 20],
   ])("%s", (_rule, resources, milliCPU, memoryBytes) => {
     const asking = pod({ requests: { cpu: "500m", memory: "100Mi" }, spec: {} });
     const { actual } = placePod({ ...asking, spec: { ...asking.spec, resources } as corev1.PodSpec }).requests;
@@ -328,11 +341,11 @@ describe("InterPodAffinity", () => {
     expect(reasonsOf(interPodAffinity, db, zones(far()))).toEqual({ a: existing, b: existing });
   });
 
-  it("counts those alike, or unlike, in the labels that the term names", () => {
+  it("does not narrow a selector by the labels that the pod has now", () => {
     const tenants = zones(pod({ labels: { app: "db", tenant: "x" } }));
     const of = (tenant: string, about: Partial<corev1.PodAffinityTerm>) => reasonsOf(interPodAffinity, far(about, { tenant }), tenants);
-    expect([of("x", { matchLabelKeys: ["tenant"] }), of("y", { matchLabelKeys: ["tenant"] })]).toEqual([{ a: anti, b: anti }, {}]);
-    expect([of("x", { mismatchLabelKeys: ["tenant"] }), of("y", { mismatchLabelKeys: ["tenant"] })]).toEqual([{}, { a: anti, b: anti }]);
+    expect(of("y", { matchLabelKeys: ["tenant"] })).toEqual({ a: anti, b: anti });
+    expect(of("x", { mismatchLabelKeys: ["tenant"] })).toEqual({ a: anti, b: anti });
   });
 
   it("looks into its own namespace, or into those that the term names or selects", () => {

@@ -33,6 +33,11 @@ class Domains extends MapValue {
     return typeof key === "string" ? toValue(this.domains.get(key) ?? {}) : undefined;
   }
 
+  /** Only `in` tells that a domain is missing. */
+  override has(key: Value): boolean {
+    return this.domains.has(key as string);
+  }
+
   keys(): Iterable<Value> {
     return this.domains.keys();
   }
@@ -55,7 +60,13 @@ export function selectsDevice(expression: string, driver: string, device: resour
   const data = { device: { driver, allowMultipleAllocations: device.allowMultipleAllocations === true, attributes, capacity } };
   const { value, error } = programOf(expression).evaluate(data, costMax);
   if (error !== undefined) throw error;
+  if (typeof value === "string") throw new Error(notBoolean("string", "native conversion from string to 'bool'"));
+  if (typeof value === "bigint") throw new Error(notBoolean("int", "type conversion from 'int' to bool"));
   return value === true;
+}
+
+function notBoolean(type: string, conversion: string): string {
+  return `CEL result of type ${type} could not be converted to bool: unsupported ${conversion}`;
 }
 
 function byDomain<T>(driver: string, fields: Readonly<Record<string, T>> | undefined, read: (field: T) => unknown): Domains {

@@ -4,6 +4,8 @@ import { node, pod, reasonsOf, scoresOf, snapshotOf } from "../../testing/cluste
 import { parseBalancedAllocation } from "../node-resources-balanced-allocation/node-resources-balanced-allocation.js";
 import { parseNodeResourcesFit } from "../node-resources-fit/node-resources-fit.js";
 import { parseDynamicResources } from "../waiting-time.js";
+import { selectsDevice } from "./device-selector.js";
+import { SharedResources } from "./shared-resources.js";
 
 const gpu = "example.com/gpu";
 const deviceClass = { metadata: { name: "gpu" }, spec: { selectors: [{ cel: { expression: 'device.driver == "gpu.example.com"' } }] } };
@@ -56,4 +58,35 @@ it("ends the search for devices at filterTimeout", () => {
   expect(reasonAt("1ms", "1.35")).toEqual(["timed out trying to allocate devices"]);
   for (const enough of ["10s", "0s"]) expect(reasonAt(enough)).toEqual(["cannot allocate all claims"]);
   expect(() => reasonAt("-1s")).toThrow();
+});
+
+it("scores the alternatives of a request from 1.35 on", () => {
+  const requests = [{ name: "r", firstAvailable: [2, 1].map((count) => ({ name: `n${count}`, deviceClassName: "gpu", count })) }];
+  const snapshot = snapshotWith([slice("a", 2), slice("b", 1)], [], {
+    metadata: { namespace: "default", name: "c" },
+    spec: { devices: { requests } },
+  });
+  const user = pod({ spec: { resourceClaims: [{ name: "c", resourceClaimName: "c" }] } });
+  const scoresAt = (release: string) =>
+    scoresOf(parseDynamicResources({}, "args"), user, { ...snapshot, emulation: { release, gates: {} } });
+  expect([scoresAt("1.34"), scoresAt("1.35")]).toMatchObject(["skip", { a: 100 }]);
+});
+
+it.each([{ string: "large" }, { int: 1 }])("fails a selector whose result is %j", (size) => {
+  expect(() => selectsDevice('device.attributes["d"].size', "d", { name: "a", attributes: { size } })).toThrow(
+    "could not be converted to bool",
+  );
+});
+
+it("writes a capacity that it rounds to a step in binary units", () => {
+  const memory = { value: "8G", requestPolicy: { default: "1G", validRange: { min: "1G", step: "1G" } } };
+  const choice = { id: "d/p/a", device: { name: "a", allowMultipleAllocations: true, capacity: { memory } } };
+  const given = new SharedResources([], []).capacityFor(choice as never, { requests: { memory: "1500M" } }, []);
+  expect(String(given?.["memory"])).toBe("1953125Ki");
+});
+
+it("has only the domains of a device's attributes in its map", () => {
+  const has = (domain: string): boolean =>
+    selectsDevice(`"${domain}" in device.attributes`, "d", { name: "a", attributes: { size: { int: 1 } } });
+  expect([has("d"), has("other")]).toEqual([true, false]);
 });

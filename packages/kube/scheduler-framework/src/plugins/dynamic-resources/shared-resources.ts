@@ -99,7 +99,7 @@ function shareOf({ value, requestPolicy }: resourcev1.DeviceCapacity, wanted: Qu
   const { validRange, validValues = [] } = requestPolicy ?? {};
   if (validRange !== undefined) {
     const [min, max] = [read(validRange.min), validRange.max];
-    const share = wanted.compare(min) <= 0 ? min : validRange.step === undefined ? wanted : nextStep(wanted, min, read(validRange.step));
+    const share = wanted.compare(min) < 0 ? min : validRange.step === undefined ? wanted : nextStep(wanted, min, read(validRange.step));
     return max !== undefined && share.compare(read(max)) > 0 ? undefined : share;
   }
   return validValues.length === 0 ? wanted : validValues.map(read).find((valid) => wanted.compare(valid) <= 0);
@@ -107,7 +107,7 @@ function shareOf({ value, requestPolicy }: resourcev1.DeviceCapacity, wanted: Qu
 
 function nextStep(wanted: Quantity, min: Quantity, step: Quantity): Quantity {
   const steps = Math.ceil((wanted.value() - min.value()) / step.value());
-  return min.add(step.multiply(steps));
+  return Quantity.of(min.value() + step.value() * steps, "BinarySI");
 }
 
 function parse(amounts: Readonly<Record<string, unknown>>): Capacity {

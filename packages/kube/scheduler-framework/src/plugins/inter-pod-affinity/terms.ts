@@ -43,7 +43,8 @@ export function termsOf(pod: corev1.Pod): AffinityTerms {
 }
 
 function compileTerm(owner: corev1.Pod, term: corev1.PodAffinityTerm, weight: number): Term {
-  const selector = compileLabelSelector(withLabelKeys(owner, term) as never);
+  // The API server has merged matchLabelKeys and mismatchLabelKeys into it.
+  const selector = compileLabelSelector(term.labelSelector as never);
   const namespaces = term.namespaces ?? [];
   const isHomeOnly = namespaces.length === 0 && term.namespaceSelector === undefined;
   const namespaceSelector: Selector | undefined =
@@ -58,18 +59,4 @@ function compileTerm(owner: corev1.Pod, term: corev1.PodAffinityTerm, weight: nu
     weight,
     matches: ({ metadata }, labels) => isInScope(metadata?.namespace ?? "", labels) && selector.matches(metadata?.labels ?? {}),
   };
-}
-
-/** matchLabelKeys and mismatchLabelKeys add the owner's own values to the selector. In a stored pod, the API server has done so. */
-function withLabelKeys(owner: corev1.Pod, term: corev1.PodAffinityTerm): corev1.PodAffinityTerm["labelSelector"] {
-  if (owner.metadata?.resourceVersion !== undefined) return term.labelSelector;
-  const expressions = [
-    ...(term.matchLabelKeys ?? []).map((key) => ({ key, operator: "In" as const })),
-    ...(term.mismatchLabelKeys ?? []).map((key) => ({ key, operator: "NotIn" as const })),
-  ].flatMap(({ key, operator }) => {
-    const value = owner.metadata?.labels?.[key];
-    return value === undefined ? [] : [{ key, operator, values: [value] }];
-  });
-  if (expressions.length === 0 || term.labelSelector === undefined) return term.labelSelector;
-  return { ...term.labelSelector, matchExpressions: [...(term.labelSelector.matchExpressions ?? []), ...expressions] };
 }

@@ -12,9 +12,11 @@ export const nodeResourcesFit = createNodeResourcesFit();
 export function parseNodeResourcesFit(args: unknown, path: string): Plugin {
   const fields = fieldsOf(args, path, ["apiVersion", "kind", "ignoredResources", "ignoredResourceGroups", "scoringStrategy"]);
   const [resources, groups] = [fields["ignoredResources"] ?? [], fields["ignoredResourceGroups"] ?? []] as [string[], string[]];
-  const strategy = fields["scoringStrategy"];
+  if (groups.some((group) => group.includes("/"))) throw new Error(`${path}.ignoredResourceGroups: resource group name can't contain '/'`);
+  const strategy = fields["scoringStrategy"] ?? undefined;
   return createNodeResourcesFit(
-    (name) => name.includes("/") && (resources.includes(name) || groups.includes(name.split("/")[0] ?? "")),
+    (name) =>
+      name.includes("/") && !name.includes("kubernetes.io/") && (resources.includes(name) || groups.includes(name.split("/")[0] ?? "")),
     strategy === undefined ? undefined : parseStrategy(strategy, `${path}.scoringStrategy`),
   );
 }

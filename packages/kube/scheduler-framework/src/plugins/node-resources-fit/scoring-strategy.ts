@@ -74,7 +74,9 @@ export function parseStrategy(value: unknown, path: string): ScoringStrategy {
     if (typeof weight !== "number" || weight < 1 || weight > 100) throw new Error(`${at}.weight: must be between 1 and 100`);
     return { name, weight };
   });
-  const type = fields["type"] ?? "LeastAllocated";
+  const type = fields["type"] ?? "";
+  if (type !== "RequestedToCapacityRatio" && fields["requestedToCapacityRatio"])
+    throw new Error(`${path}.requestedToCapacityRatio: must be nil when type is not RequestedToCapacityRatio`);
   if (type === "LeastAllocated") return { ...leastAllocated, resources };
   if (type === "MostAllocated") return { ...mostAllocated, resources };
   if (type !== "RequestedToCapacityRatio")
@@ -94,7 +96,7 @@ interface Point {
 function parseCurve(value: unknown, path: string): (utilization: number) => number {
   const { shape } = fieldsOf(value, path, ["shape"]);
   if (!Array.isArray(shape) || shape.length === 0) throw new Error(`${path}.shape: at least one point must be specified`);
-  const points = shape as readonly Point[];
+  const points = shape.map((point: Partial<Point>): Point => ({ utilization: 0, score: 0, ...point }));
   for (const [position, { utilization, score }] of points.entries()) {
     const at = `${path}.shape[${position}]`;
     if (!(utilization >= 0 && utilization <= 100)) throw new Error(`${at}.utilization: must be between 0 and 100`);

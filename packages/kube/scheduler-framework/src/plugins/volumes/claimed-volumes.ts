@@ -18,13 +18,20 @@ export interface ClaimedVolumes {
   readonly waiting: readonly WaitingClaim[];
 }
 
+/** Without those of ephemeral volumes, which VolumeRestrictions and VolumeZone ignore. */
+export const namedClaimsOf = ({ spec }: corev1.Pod): string[] =>
+  (spec?.volumes ?? []).flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []);
+
 /** Undefined: the pod has no claims. */
 export function readClaims(pod: corev1.Pod, view: VolumeView): ClaimedVolumes | undefined {
   const names = claimNamesOf(pod);
   if (names.length === 0) return undefined;
+  const { namespace = "" } = pod.metadata ?? {};
+  // Upstream's VolumeRestrictions runs first, and reports a missing claim before any other problem.
+  const missing = namedClaimsOf(pod).find((name) => view.claim(namespace, name) === undefined);
   const claims: corev1.PersistentVolumeClaim[] = [];
-  for (const { claim: name, isEphemeral } of names) {
-    const claim = view.claim(pod.metadata?.namespace ?? "", name);
+  for (const { claim: name, isEphemeral } of missing === undefined ? names : [{ claim: missing, isEphemeral: false }]) {
+    const claim = view.claim(namespace, name);
     const problem = problemOf(claim, name, isEphemeral) ?? (isEphemeral && claim !== undefined ? ownerProblem(claim, pod) : undefined);
     if (claim === undefined || problem !== undefined) return { ...(problem !== undefined && { problem }), claims, bound: [], waiting: [] };
     claims.push(claim);

@@ -29,7 +29,7 @@ export const nodeVolumeLimits: Plugin<State> = {
       // Volumes that have yet to be detached take their place, too. As upstream, that is so even for one that the pod wants.
       for (const { spec } of view.attachmentsOn?.(node.name) ?? []) {
         const source = view.volume(spec.source.persistentVolumeName ?? "")?.spec?.csi;
-        if (source !== undefined) there.set(`${source.driver}/${source.volumeHandle}`, source.driver);
+        if (source !== undefined) there.set(`${spec.attacher}/${source.volumeHandle}`, spec.attacher);
       }
 
       const count = [...there.values()].filter((driver) => driver === name).length;
@@ -45,9 +45,10 @@ function driversOf(pod: corev1.Pod, view: VolumeView): Map<string, string> {
   return new Map(
     claimNamesOf(pod).flatMap(({ claim: name }): [string, string][] => {
       const claim = view.claim(namespace, name);
-      const source = claim?.spec?.volumeName ? view.volume(claim.spec.volumeName)?.spec?.csi : undefined;
+      const volume = view.volume(claim?.spec?.volumeName ?? "");
+      const source = volume?.spec?.csi;
       if (source !== undefined) return [[`${source.driver}/${source.volumeHandle}`, source.driver]];
-      const provisioner = claim && !claim.spec?.volumeName ? view.storageClass(storageClassOf(claim))?.provisioner : undefined;
+      const provisioner = claim && volume === undefined ? view.storageClass(storageClassOf(claim))?.provisioner : undefined;
       return provisioner === undefined ? [] : [[`${provisioner}/${namespace}/${name}`, provisioner]];
     }),
   );

@@ -1,6 +1,6 @@
 // Puts pods where their volumes are, and has volumes chosen or made where the pod is to run.
 // Source: pkg/scheduler/framework/plugins/volumebinding.
-import { boundByController, findVolumeOn, isReachableFrom, selectedNode } from "@lenj/api/volume-matching";
+import { bindCompleted, boundByController, findVolumeOn, isReachableFrom, selectedNode } from "@lenj/api/volume-matching";
 import { compileLabelSelector, Quantity } from "@lenj/apimachinery";
 import { resources } from "@lenj/client";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
@@ -32,7 +32,7 @@ export const volumeBinding: Plugin<State> = {
   prepare: ({ pod }, node, { volumes: view }) => {
     const claimed = view && readClaims(pod, view);
     if (view === undefined || claimed === undefined || claimed.waiting.length === 0) return undefined;
-    return preparationOf(node, { ...claimed, view });
+    return preparationOf(pod, node, { ...claimed, view });
   },
 };
 
@@ -45,10 +45,12 @@ function chooseVolumes(node: NodeInfo, { waiting, view }: State): (corev1.Persis
   const chosen: (corev1.PersistentVolume | undefined)[] = [];
   for (const one of waiting) {
     const free = view.volumes().filter((volume) => !chosen.some((taken) => taken?.metadata?.name === volume.metadata?.name));
-    const volume = nodeOf(one) === undefined ? findVolumeOn(node, one.claim, free) : undefined;
-    if (volume === undefined && !canProvision(one.storageClass, node)) return noVolume;
-    if (volume === undefined && !hasStorageCapacity(one, node, view)) return "node(s) did not have enough free storage";
-    chosen.push(volume);
+    chosen.push(nodeOf(one) === undefined ? findVolumeOn(node, one.claim, free) : undefined);
+  }
+  const unmatched = waiting.filter((one, position) => nodeOf(one) === undefined && chosen[position] === undefined);
+  for (const one of [...waiting.filter(nodeOf), ...unmatched]) {
+    if (!canProvision(one.storageClass, node)) return noVolume;
+    if (!hasStorageCapacity(one, node, view)) return "node(s) did not have enough free storage";
   }
   return chosen;
 }
@@ -56,7 +58,7 @@ function chooseVolumes(node: NodeInfo, { waiting, view }: State): (corev1.Persis
 function canProvision({ provisioner, allowedTopologies = [] }: storagev1.StorageClass, { labels }: NodeInfo): boolean {
   if (!provisioner || provisioner === "kubernetes.io/no-provisioner") return false;
   const matches = ({ matchLabelExpressions = [] }: corev1.TopologySelectorTerm): boolean =>
-    matchLabelExpressions.every(({ key, values }) => values.includes(labels[key] ?? ""));
+    matchLabelExpressions.length > 0 && matchLabelExpressions.every(({ key, values }) => values.some((value) => value === labels[key]));
   return allowedTopologies.length === 0 || allowedTopologies.some(matches);
 }
 
@@ -77,7 +79,7 @@ function hasStorageCapacity({ claim, storageClass }: WaitingClaim, node: NodeInf
   });
 }
 
-function preparationOf(node: NodeInfo, state: State): Preparation | undefined {
+function preparationOf({ metadata }: corev1.Pod, node: NodeInfo, state: State): Preparation | undefined {
   const chosen = chooseVolumes(node, state);
   if (typeof chosen === "string") return undefined;
   const changes = state.waiting.map(({ claim }, position) => changeOf(claim, chosen[position], node));
@@ -87,8 +89,16 @@ function preparationOf(node: NodeInfo, state: State): Preparation | undefined {
     timeoutMessage: "binding volumes: context deadline exceeded",
     volumes: changes.map(({ assumed }) => assumed),
     writes: changes,
-    isReady: (view) => checks.map((check) => check(view)).every(Boolean),
+    isReady: (view, { hasNode, hasPod }) => {
+      if (!hasNode) fail(`failed to get node "${node.name}": node "${node.name}" not found`);
+      if (!hasPod) fail(`pod does not exist any more: pod "${metadata?.name}" not found`);
+      return checks.every((check) => check(view));
+    },
   };
+}
+
+function fail(reason: string): never {
+  throw new Error(`binding volumes: ${reason}`);
 }
 
 /** Reserves the volume for the claim, or asks for a new one on the node. */
@@ -126,9 +136,7 @@ function bindingCheck(
   node: NodeInfo,
 ): (view: VolumeView) => boolean {
   const { namespace = "", name = "", uid, resourceVersion } = claim.metadata ?? {};
-  const fail = (reason: string): never => {
-    throw new Error(`binding volumes: ${reason}`);
-  };
+
   // The scheduler's own write has the version that it saw as a precondition, so any other version comes after that write.
   return (view) => {
     const now = view.claim(namespace, name);
@@ -143,6 +151,6 @@ function bindingCheck(
       fail(`ClaimRef got reset for pv "${chosen.metadata?.name ?? ""}"`);
     if (volume !== undefined && !isReachableFrom(volume, node))
       fail(`pv "${volumeName}" node affinity doesn't match node "${node.name}": no matching NodeSelectorTerms`);
-    return volume !== undefined && now.status?.phase === "Bound";
+    return volume !== undefined && now.metadata?.annotations?.[bindCompleted] !== undefined;
   };
 }

@@ -1,10 +1,10 @@
 // A ReadWriteOncePod claim has one pod, and a disk that pods name directly has one writer on a node.
 // Source: pkg/scheduler/framework/plugins/volumerestrictions.
 
-import { claimNamesOf } from "@lenj/api/volume-matching";
 import { hasChange } from "@lenj/component-base/emulation";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Plugin } from "../../core/framework.js";
+import { namedClaimsOf } from "./claimed-volumes.js";
 
 interface State {
   readonly namespace: string;
@@ -22,7 +22,7 @@ export const volumeRestrictions: Plugin<State> = {
     const { namespace = "" } = pod.metadata ?? {};
     const isExclusive = (name: string): boolean =>
       volumes?.claim(namespace, name)?.spec?.accessModes?.includes("ReadWriteOncePod") === true;
-    const claims = new Set(claimNamesOf(pod).flatMap(({ claim }) => (isExclusive(claim) ? [claim] : [])));
+    const claims = new Set(namedClaimsOf(pod).filter(isExclusive));
     if (claims.size === 0 && disksOf(pod).length === 0) return "skip";
     const users = nodes.reduce((sum, node) => sum + node.pods.filter((other) => uses(other.pod, { namespace, claims })).length, 0);
     const reason = hasChange("schedulerRewordsExclusiveClaims", emulation)
@@ -50,6 +50,6 @@ function disksOf({ spec }: corev1.Pod): Disk[] {
   });
 }
 
-function uses({ metadata, ...pod }: corev1.Pod, { namespace, claims }: Pick<State, "namespace" | "claims">): boolean {
-  return metadata?.namespace === namespace && claimNamesOf({ metadata, ...pod }).some(({ claim }) => claims.has(claim));
+function uses(pod: corev1.Pod, { namespace, claims }: Pick<State, "namespace" | "claims">): boolean {
+  return pod.metadata?.namespace === namespace && namedClaimsOf(pod).some((claim) => claims.has(claim));
 }

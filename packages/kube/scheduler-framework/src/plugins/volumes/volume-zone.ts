@@ -1,6 +1,6 @@
 // Volumes that carry the labels of a zone are reached only from there. Source: pkg/scheduler/framework/plugins/volumezone.
 import type { Plugin } from "../../core/framework.js";
-import { readClaims } from "./claimed-volumes.js";
+import { namedClaimsOf } from "./claimed-volumes.js";
 
 const zoneLabels = [
   "topology.kubernetes.io/zone",
@@ -19,13 +19,15 @@ export const volumeZone: Plugin<readonly Place[]> = {
   weight: 0,
   wakesOn: ["NodeAdd", "NodeLabel", "Volume"],
   preFilter: ({ pod }, { volumes }) => {
-    const places = (volumes && readClaims(pod, volumes)?.bound)?.flatMap((volume) =>
-      zoneLabels.flatMap((label) => {
-        const value = volume.metadata?.labels?.[label];
-        return value === undefined ? [] : [{ label, values: value.split("__") }];
-      }),
-    );
-    return places === undefined || places.length === 0 ? "skip" : places;
+    const places = namedClaimsOf(pod).flatMap((name) => {
+      const volume = volumes?.volume(volumes.claim(pod.metadata?.namespace ?? "", name)?.spec?.volumeName ?? "");
+      return zoneLabels.flatMap((label) => {
+        const values = (volume?.metadata?.labels?.[label] ?? "").split("__");
+        // A list with an empty zone is ignored as a whole.
+        return values.includes("") ? [] : [{ label, values }];
+      });
+    });
+    return places.length === 0 ? "skip" : places;
   },
   filter: (_, { labels }, places) => {
     // Where a node knows no zones, nobody meant any.

@@ -45,9 +45,12 @@ export function findMismatch(volume: corev1.PersistentVolume, claim: corev1.Pers
   return (claim.spec?.accessModes ?? []).every((mode) => modes.has(mode)) ? undefined : "incompatible accessMode";
 }
 
+/** Upstream matches only the node's labels, so every requirement of `matchFields` holds. */
 export function isReachableFrom({ spec }: corev1.PersistentVolume, node: SelectableNode): boolean {
   const terms = spec?.nodeAffinity?.required?.nodeSelectorTerms;
-  return terms === undefined || terms.some((term) => matchesNodeSelectorTerm(term, node));
+  const matches = ({ matchExpressions = [], matchFields = [] }: corev1.NodeSelectorTerm): boolean =>
+    matchExpressions.length === 0 ? matchFields.length > 0 : matchesNodeSelectorTerm({ matchExpressions }, node);
+  return terms === undefined || terms.some(matches);
 }
 
 /** The binder's choice. Among the volumes with the fewest access modes, it is the one reserved for the claim, or else the smallest. */
