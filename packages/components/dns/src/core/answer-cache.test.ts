@@ -1,5 +1,6 @@
 import packet, { type Packet } from "dns-packet";
 import { AnswerCache } from "./answer-cache.js";
+import { type Caching, cacheOf, cachingOf } from "./corefile/cache.js";
 import { rotateInMessage } from "./raw-message.js";
 
 const question = { name: "far.test", type: "A" } as const;
@@ -7,11 +8,13 @@ const soa = { mname: "a", rname: "b", serial: 1, refresh: 1, retry: 1, expire: 1
 const reply = (more: Partial<Packet>, flags = 0): Uint8Array => packet.encode({ type: "response", questions: [question], flags, ...more });
 const address = (ttl: number, data = "192.0.2.1") => ({ ...question, ttl, data });
 
+const caching = cachingOf(cacheOf(30), "far.test.") as Caching;
+
 describe("AnswerCache", () => {
   let nowMs = 0;
   const keep = (message: Uint8Array): AnswerCache => {
     nowMs = 5_000;
-    const cache = new AnswerCache(() => nowMs);
+    const cache = new AnswerCache(() => nowMs, caching);
     cache.put("q", message);
     return cache;
   };
@@ -21,6 +24,12 @@ describe("AnswerCache", () => {
     const message = cache.get("q");
     return message && packet.decode(Buffer.from(message)).answers?.map((answer) => (answer as { ttl: number }).ttl);
   };
+
+  it("limits the time to live of an answer that it must not keep", () => {
+    const cache = new AnswerCache(() => 0, { ...caching, success: { ...caching.success, isKept: false } });
+    expect(packet.decode(Buffer.from(cache.put("q", reply({ answers: [address(300)] })))).answers).toMatchObject([{ ttl: 30 }]);
+    expect(cache.get("q")).toBeUndefined();
+  });
 
   it("keeps an answer until its first record ends, and says what is left", () => {
     const cache = keep(reply({ answers: [address(20), address(12, "192.0.2.2")], additionals: [{ type: "OPT", name: "." } as never] }));

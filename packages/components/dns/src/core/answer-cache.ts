@@ -2,15 +2,12 @@
 //
 // C1. All records of a response get one time to live, of which a client is told what is left.
 // C2. That there is no such name, or no such record, is kept only with the zone's SOA. Trouble of a server is not kept.
+import { type Caching, cachedSeconds } from "./corefile/cache.js";
 import { type RawRecord, readRecords, viewOf } from "./raw-message.js";
 
 const entriesMax = 10_000;
-const secondsMin = 5;
-const typeSOA = 6;
 
-/** The time to live of a response whose records have these. */
-export const cachedSeconds = (ttls: readonly number[], secondsMax: number): number =>
-  Math.min(secondsMax, Math.max(secondsMin, Math.min(...ttls)));
+const typeSOA = 6;
 
 interface Entry {
   readonly message: Uint8Array;
@@ -23,7 +20,7 @@ export class AnswerCache {
 
   constructor(
     readonly nowMs: () => number,
-    readonly secondsMax = 30,
+    readonly caching: Caching,
   ) {}
 
   /** A copy of the response; undefined: there is none that still holds. */
@@ -32,22 +29,33 @@ export class AnswerCache {
     if (entry === undefined) return undefined;
     const seconds = Math.ceil((entry.endMs - this.nowMs()) / 1_000);
     if (seconds <= 0) return void this.#entries.delete(question);
-    const message = entry.message.slice();
-    for (const { ttlAt } of entry.records) viewOf(message).setUint32(ttlAt, seconds);
-    return message;
+    return withTTL(entry, seconds);
   }
 
-  put(question: string, reply: Uint8Array): void {
+  /** Returns the response as its first client gets it. */
+  put(question: string, reply: Uint8Array): Uint8Array {
     const message = Uint8Array.from(reply);
     const view = viewOf(message);
     const records = readRecords(view);
-    if (records === undefined) return;
+    if (records === undefined) return reply;
     const [isCut, rcode] = [(view.getUint8(2) & 2) !== 0, view.getUint8(3) & 0xf];
     const isLasting = records.some(({ type, isAnswer }) => type === typeSOA || (isAnswer && rcode === 0));
-    if (isCut || (rcode !== 0 && rcode !== 3) || !isLasting) return;
+    if (isCut || (rcode !== 0 && rcode !== 3) || !isLasting) return reply;
+    const rule = rcode === 0 && records.some(({ isAnswer }) => isAnswer) ? this.caching.success : this.caching.denial;
+    const seconds = cachedSeconds(
+      records.map(({ ttlAt }) => view.getUint32(ttlAt)),
+      rule,
+    );
+    const entry = { message, records, endMs: this.nowMs() + seconds * 1_000 };
     // The oldest makes room.
     if (this.#entries.size >= entriesMax) for (const oldest of this.#entries.keys()) if (this.#entries.delete(oldest)) break;
-    const ttls = records.map(({ ttlAt }) => view.getUint32(ttlAt));
-    this.#entries.set(question, { message, records, endMs: this.nowMs() + cachedSeconds(ttls, this.secondsMax) * 1_000 });
+    if (rule.isKept) this.#entries.set(question, entry);
+    return withTTL(entry, seconds);
   }
+}
+
+function withTTL({ message, records }: Entry, seconds: number): Uint8Array {
+  const copy = message.slice();
+  for (const { ttlAt } of records) viewOf(copy).setUint32(ttlAt, seconds);
+  return copy;
 }

@@ -229,3 +229,14 @@ it.each([
   const answer = ask(`${name}.cluster.local`, type);
   expect([answer.rcode, answer.answers.length]).toEqual([rcode, count]);
 });
+
+it("takes no address from a slice of names", () => {
+  const named: ClusterView = { ...view, slices: () => [{ ...dbSlice, addressType: "FQDN" }] };
+  const question = { name: "db.default.svc.cluster.local", type: "A" };
+  expect([view, named].map((one) => answerQuestion(question, one, "cluster.local", 1).answers.length)).toEqual([2, 0]);
+});
+
+it("knows a reverse name only for PTR", () => {
+  const codeOf = (type: string): string => answerQuestion({ name: "7.0.96.10.in-addr.arpa", type }, view, "cluster.local", 1).rcode;
+  expect(["PTR", "A"].map(codeOf)).toEqual(["NOERROR", "NXDOMAIN"]);
+});

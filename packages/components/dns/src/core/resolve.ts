@@ -1,6 +1,7 @@
 // Takes a query through the plugins of its server block, in CoreDNS' order: rewrite, hosts, kubernetes, forward.
-import { cachedSeconds } from "./answer-cache.js";
+
 import type { Answer } from "./answers.js";
+import { type Caching, cachedSeconds, cachingOf } from "./corefile/cache.js";
 import type { ServerBlock } from "./corefile/corefile.js";
 import type { Forward } from "./corefile/forward.js";
 import { answerFromHosts } from "./corefile/hosts.js";
@@ -26,7 +27,7 @@ export type Resolution =
   | { readonly reply: Reply }
   | {
       readonly forward: Forward;
-      readonly cacheSeconds: number | undefined;
+      readonly caching: Caching | undefined;
       readonly question: Question;
       /** Makes the reply from theirs. Absent if the query and its response pass unchanged. */
       readonly finish?: (reply: Reply) => Reply;
@@ -57,26 +58,27 @@ export function resolve(question: Question, sources: Sources, depth = 0): Resolu
 
 function lookUp(question: Question, block: ServerBlock, sources: Sources, depth: number): Resolution {
   const name = normalizeName(question.name);
+  const caching = cachingOf(block.cache, name);
   const fixed = block.hosts && answerFromHosts(block.hosts, name, question.type);
-  if (fixed !== undefined) return { reply: throughCache(fixed, block) };
+  if (fixed !== undefined) return { reply: throughCache(fixed, caching) };
   const found = block.kubernetes && askCluster(question, block.kubernetes, sources);
-  if (found !== undefined && found.outside === undefined) return { reply: throughCache(found, block) };
+  if (found !== undefined && found.outside === undefined) return { reply: throughCache(found, caching) };
   if (found?.outside !== undefined && found.answers.length > 0)
     // Whatever keeps CoreDNS from resolving the target, it responds with the alias.
     return then(resolve({ name: found.outside, type: question.type }, sources, depth + 1), (reply) =>
-      reply.isLoop === true ? reply : throughCache({ rcode: "NOERROR", answers: [...found.answers, ...(reply.answers ?? [])] }, block),
+      reply.isLoop === true ? reply : throughCache({ rcode: "NOERROR", answers: [...found.answers, ...(reply.answers ?? [])] }, caching),
     );
   const forward = block.forwards.find(({ zone, except }) => isInZone(name, zone) && !except.some((one) => isInZone(name, one)));
-  return forward === undefined ? { reply: { rcode: "SERVFAIL" } } : { forward, question, cacheSeconds: block.cacheSeconds };
+  return forward === undefined ? { reply: { rcode: "SERVFAIL" } } : { forward, question, caching };
 }
 
 /** The cache plugin gives all records one time to live, also where it does not keep them. */
-function throughCache(reply: Reply, { cacheSeconds }: ServerBlock): Reply {
-  if (cacheSeconds === undefined) return reply;
+function throughCache(reply: Reply, caching: Caching | undefined): Reply {
+  if (caching === undefined) return reply;
   const { answers = [], authorities = [], additionals = [] } = reply;
   const ttl = cachedSeconds(
     [...answers, ...authorities].map((record) => record.ttl),
-    cacheSeconds,
+    reply.rcode === "NOERROR" && answers.length > 0 ? caching.success : caching.denial,
   );
   const timed = (records: readonly WireRecord[]): WireRecord[] => records.map((record) => ({ ...record, ttl }));
   return { ...reply, answers: timed(answers), authorities: timed(authorities), additionals: timed(additionals) };

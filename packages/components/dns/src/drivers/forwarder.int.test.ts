@@ -131,6 +131,16 @@ describe("Forwarder", () => {
     expect(heard).toBe(1);
   });
 
+  it("passes on a server's failure without trying the next", async () => {
+    const failing = { address: "127.0.0.1", port: await freePort() };
+    const server = await DNSServer.start({ ...failing, answer: () => ({ rcode: "SERVFAIL" }) });
+    closers.push(() => server.close());
+    const next = await outside();
+    const resolver = await cluster([failing, next]);
+    await expect(resolver.resolve4("far.test")).rejects.toMatchObject({ code: "ESERVFAIL" });
+    expect(next.questions).toEqual([]);
+  });
+
   it("ends a question that its server sends back, without a storm", async () => {
     const own = await freePort();
     const questions: string[] = [];

@@ -48,10 +48,7 @@ export class Forwarder {
       if (this.#inFlight.size >= inFlightMax)
         throw new ForwardError("OVERLOADED", `Cannot forward more than ${inFlightMax} queries at once`);
       exchange = this.#ask(query, transport)
-        .then((reply) => {
-          this.cache?.put(key, reply);
-          return Buffer.from(this.cache?.get(key) ?? reply);
-        })
+        .then((reply) => Buffer.from(this.cache?.put(key, reply) ?? reply))
         .finally(() => this.#inFlight.delete(key));
       this.#inFlight.set(key, exchange);
     }
@@ -79,32 +76,23 @@ export class Forwarder {
 
   async #ask(query: Buffer, transport: Transport): Promise<Buffer> {
     const problems: string[] = [];
-    let refusal: Buffer | undefined;
+
     const first = this.#preferred;
     for (let offset = 0; offset < this.upstreams.length; offset++) {
       const position = (first + offset) % this.upstreams.length;
       const upstream = this.upstreams[position] as Upstream;
       try {
         const reply = await exchangeOnce(query, upstream, transport, this.#stop.signal);
-        if (!isServerTrouble(reply)) {
-          this.#preferred = position;
-          return reply;
-        }
-        refusal ??= reply;
+        this.#preferred = position;
+        return reply;
       } catch (error) {
         if (this.#stop.signal.aborted) throw error;
         problems.push(`${upstream.address}:${upstream.port}: ${(error as Error).message}`);
       }
     }
-    if (refusal !== undefined) return refusal;
+
     throw new ForwardError("UNREACHABLE", `No server responded: ${problems.join("; ")}`);
   }
-}
-
-/** SERVFAIL and REFUSED speak of the server, not of the name: another one may know. */
-function isServerTrouble(reply: Buffer): boolean {
-  const rcode = reply.readUInt8(3) & 0xf;
-  return rcode === 2 || rcode === 5;
 }
 
 function exchangeOnce(query: Buffer, upstream: Upstream, transport: Transport, stop: AbortSignal): Promise<Buffer> {

@@ -3,6 +3,7 @@
 // Owns:  a forwarder, with its cache, for each list of servers in use.
 import { AnswerCache } from "../core/answer-cache.js";
 import type { ClusterView } from "../core/cluster-names.js";
+import type { Caching } from "../core/corefile/cache.js";
 import { locateServer, resolvConf, type Upstream } from "../core/corefile/forward.js";
 import type { WireRecord } from "../core/encode-message.js";
 import type { Resolution } from "../core/resolve.js";
@@ -25,7 +26,7 @@ export class OutsideAnswers {
   ) {}
 
   /** Rejects with ForwardError if the query is passed on unchanged. */
-  async answer(query: Query, { forward, question, cacheSeconds, finish }: Exclude<Resolution, { reply: Reply }>): Promise<Reply | Buffer> {
+  async answer(query: Query, { forward, question, caching, finish }: Exclude<Resolution, { reply: Reply }>): Promise<Reply | Buffer> {
     // Without any server the name does not exist: resolvers wait for servers that refuse.
     if (this.defaults.length === 0 && forward.servers.every((server) => server === resolvConf)) {
       const unknown: Reply = { rcode: "NXDOMAIN", isAuthoritative: false };
@@ -35,7 +36,7 @@ export class OutsideAnswers {
     const transport = isPassedOn ? query.transport : forward.isTCPOnly ? "tcp" : "udp";
     const forwarder = this.#forwarderOf(
       forward.servers.flatMap((server) => (server === resolvConf ? this.defaults : locateServer(server, transport, this.view))),
-      cacheSeconds,
+      caching,
     );
     if (isPassedOn) return forwarder.forward(query.message, transport);
     const found = await forwarder.lookUp(question, transport).catch((error: unknown) => {
@@ -57,12 +58,11 @@ export class OutsideAnswers {
     this.#forwarders.clear();
   }
 
-  #forwarderOf(servers: readonly Upstream[], cacheSeconds: number | undefined): Forwarder {
-    const key = [cacheSeconds, ...servers.map(({ address, port }) => `${address} ${port}`)].join();
+  #forwarderOf(servers: readonly Upstream[], caching: Caching | undefined): Forwarder {
+    const key = [JSON.stringify(caching), ...servers.map(({ address, port }) => `${address} ${port}`)].join();
     if (!this.#forwarders.has(key) && this.#forwarders.size >= forwardersMax) this.close();
     const forwarder =
-      this.#forwarders.get(key) ??
-      new Forwarder(servers, cacheSeconds === undefined ? undefined : new AnswerCache(this.nowMs, cacheSeconds));
+      this.#forwarders.get(key) ?? new Forwarder(servers, caching === undefined ? undefined : new AnswerCache(this.nowMs, caching));
     this.#forwarders.set(key, forwarder);
     return forwarder;
   }

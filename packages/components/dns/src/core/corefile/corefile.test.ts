@@ -135,14 +135,22 @@ it.each([
   [corefileOf("forward ."), 4, "expected forward"],
   [corefileOf(hosts("fallthrough\n192.0.2.2 late.test")), 8, "before fallthrough"],
   [corefileOf("") + corefileOf(""), 6, "already defined"],
+  [corefileOf("cache 0"), 4, "at least 1"],
+  [corefileOf("cache\ncache"), 5, "only one cache"],
   ["", 1, "no server block"],
 ])("rejects %j", (text, line, message) =>
   expect(() => parseCorefile(text, "cluster.local")).toThrow(expect.objectContaining({ line, message: expect.stringContaining(message) })),
 );
 
-it("caches forwarded responses only in a block with the cache plugin", () => {
-  const found = ["", "cache", "cache 10"].map((line) => ask(corefileOf(line), "far.test"));
-  expect(found).toMatchObject([undefined, 3_600, 10].map((cacheSeconds) => ({ cacheSeconds })));
+it.each([
+  ["", undefined],
+  ["cache 10 other.test", undefined],
+  ["cache", { success: { secondsMax: 3_600 }, denial: { secondsMax: 1_800 } }],
+  ["cache 10 test", { success: { secondsMin: 5, secondsMax: 10, isKept: true } }],
+  ["cache 10 {\nsuccess 100 60 0\n}", { success: { secondsMin: 0, secondsMax: 60 }, denial: { secondsMax: 10 } }],
+  ["cache {\ndisable denial\ndisable success other.test\n}", { success: { isKept: true }, denial: { isKept: false } }],
+])("caches a forwarded response as %j says", (line, caching) => {
+  expect(ask(corefileOf(line), "far.test")).toMatchObject({ caching });
 });
 
 it.each([

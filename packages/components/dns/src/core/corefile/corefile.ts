@@ -2,6 +2,7 @@
 //
 // B1. A line that changes responses and is not supported closes its server block.
 import { ttlSeconds } from "../records.js";
+import { type Cache, cacheOf, parseCache } from "./cache.js";
 import { type Forward, parseForward, resolvConf } from "./forward.js";
 import { type Hosts, parseHosts } from "./hosts.js";
 import { type Kubernetes, parseKubernetes } from "./kubernetes.js";
@@ -14,8 +15,7 @@ export interface ServerBlock {
   readonly hosts?: Hosts;
   readonly kubernetes?: Kubernetes;
   readonly forwards: readonly Forward[];
-  /** The longest time to live that its cache plugin allows. Undefined: it has none. */
-  readonly cacheSeconds?: number | undefined;
+  readonly cache?: Cache | undefined;
   /** B1: its queries fail. */
   readonly isClosed?: boolean;
 }
@@ -30,7 +30,7 @@ export interface Corefile {
 const defaultBlock: ServerBlock = {
   zone: ".",
   rewrites: [],
-  cacheSeconds: ttlSeconds,
+  cache: cacheOf(ttlSeconds),
   kubernetes: { zones: [], fallthrough: [], ttl: ttlSeconds },
   forwards: [{ zone: ".", except: [], servers: [resolvConf], isTCPOnly: false }],
 };
@@ -42,8 +42,6 @@ export const closedBlocks: readonly ServerBlock[] = [{ ...defaultBlock, isClosed
 
 /** Plugins for diagnostics, and those that do what the server does anyway. */
 const harmlessPlugins = /^((log|errors|debug|health|ready|prometheus|pprof|trace|dnstap|loop|reload)( .*)?|loadbalance( round_robin)?)$/;
-/** A cache may always be empty, so these can only make a response older. */
-const harmlessCacheOptions: readonly string[] = ["success", "denial", "prefetch", "disable"];
 
 /** Throws CorefileError. */
 export function parseCorefile(text: string, domain: string): Corefile {
@@ -85,25 +83,27 @@ function parsePlugins(
 ): Omit<ServerBlock, "zone"> {
   const [rewrites, forwards]: [(RewriteRule | undefined)[], (Forward | undefined)[]] = [[], []];
   let hosts: Hosts | undefined;
-  let cacheSeconds: number | undefined;
+  let cache: Cache | undefined;
   let kubernetes: Kubernetes | undefined;
   for (const directive of directives) {
     const [name] = directive.words;
     if (name === "rewrite") rewrites.push(parseRewrite(directive, refuse));
     else if (name === "forward") forwards.push(parseForward(directive, refuse));
-    else if ((name === "hosts" && hosts !== undefined) || (name === "kubernetes" && kubernetes !== undefined))
+    else if (
+      (name === "hosts" && hosts !== undefined) ||
+      (name === "kubernetes" && kubernetes !== undefined) ||
+      (name === "cache" && cache !== undefined)
+    )
       throw new CorefileError(directive.line, `a server block can have only one ${name}`);
     else if (name === "hosts") hosts = parseHosts(directive, refuse);
     else if (name === "kubernetes") kubernetes = parseKubernetes(directive, domain, zones, refuse);
-    else if (name === "cache") {
-      cacheSeconds = Number(directive.words[1]) || 3_600;
-      for (const option of directive.block ?? []) if (!harmlessCacheOptions.includes(option.words[0] ?? "")) refuse(option);
-    } else if (!harmlessPlugins.test(directive.words.join(" "))) refuse(directive);
+    else if (name === "cache") cache = parseCache(directive, refuse);
+    else if (!harmlessPlugins.test(directive.words.join(" "))) refuse(directive);
   }
   return {
     rewrites: rewrites.filter((rule) => rule !== undefined),
     forwards: forwards.filter((forward) => forward !== undefined),
-    cacheSeconds,
+    cache,
     ...(kubernetes && { kubernetes }),
     ...(hosts && { hosts }),
   };
