@@ -192,3 +192,9 @@ it("counts a dual-stack pod once for the health check, and has none for another 
   const other = { ...service, metadata: { ...service.metadata, labels: { "service.kubernetes.io/service-proxy-name": "other" } } };
   expect(observeServiceHealth([service, other], [slice([{ node: "n1" }]), six], "n1")).toMatchObject([{ localEndpoints: 1 }]);
 });
+
+it.each([0, -1, 70_000])("takes no endpoint of a slice with the port %d", (port) => {
+  const slices = [slice([{ node: "n1" }], port)];
+  expect(observeServicePorts([service], slices, "n1")[0]?.clusterEndpoints).toEqual([]);
+  expect(observeServiceHealth([service], slices, "n1")[0]?.localEndpoints).toBe(0);
+});

@@ -1,6 +1,7 @@
 // What load balancers are told about this node: how many endpoints of a service it has. Pure.
 // Upstream: pkg/proxy/healthcheck/service_health.go.
 import type { corev1, discoveryv1 } from "@lenj/proto/k8s";
+import { usablePortsOf } from "./service-map.js";
 
 export interface ServiceHealth {
   readonly namespace: string;
@@ -22,7 +23,7 @@ export function observeServiceHealth(
     if (labels?.["service.kubernetes.io/service-proxy-name"] !== undefined) return [];
     // A pod counts once, although it is in a slice of each family.
     const local = slices
-      .filter(({ addressType }) => addressType === (spec.ipFamilies?.[0] ?? "IPv4"))
+      .filter((slice) => slice.addressType === (spec.ipFamilies?.[0] ?? "IPv4") && usablePortsOf(slice).length > 0)
       .filter((slice) => slice.metadata?.namespace === namespace && slice.metadata.labels?.["kubernetes.io/service-name"] === name)
       .flatMap((slice) => slice.endpoints ?? [])
       .filter((endpoint) => endpoint.nodeName === nodeName && endpoint.conditions?.ready !== false);

@@ -143,6 +143,10 @@ function observeServicePort(
 const clusterIPsOf = ({ spec }: corev1.Service, family: IPFamily): string[] =>
   (spec?.clusterIPs ?? [spec?.clusterIP ?? ""]).filter((ip) => ip !== "" && ip !== "None" && familyOf(ip) === family);
 
+/** The API server accepts any number as a slice's port. nft would refuse all rules for one that is out of range. */
+export const usablePortsOf = ({ ports }: discoveryv1.EndpointSlice): discoveryv1.EndpointPort[] =>
+  (ports ?? []).filter(({ port = 0 }) => port > 0 && port <= 65_535);
+
 function collectCandidates(
   slices: readonly discoveryv1.EndpointSlice[],
   portName: string,
@@ -151,7 +155,7 @@ function collectCandidates(
 ): Candidate[] {
   const byAddress = new Map<string, Candidate>();
   for (const slice of slices) {
-    const port = (slice.ports ?? []).find(
+    const port = usablePortsOf(slice).find(
       (candidate) => (candidate.name ?? "") === portName && (candidate.protocol ?? "TCP") === protocol,
     )?.port;
     if (port === undefined) continue;

@@ -14,7 +14,7 @@ import { defaultMetricsAddress, listOf, type ProxyOptions, parseBindAddress, pro
 import { kernelFamilies } from "./kernel-families.js";
 import { removeServiceRules } from "./kernel-rules.js";
 import { PolicyKeeper } from "./policy-keeper.js";
-import { announceStart } from "./start-event.js";
+import { healthPortFailureOf, recordEvent, startOf } from "./proxy-events.js";
 import { serveStatus } from "./status-server.js";
 import { SyncLoop } from "./sync-loop.js";
 import { monitorTables } from "./table-monitor.js";
@@ -31,7 +31,12 @@ async function start(options: ProxyOptions, context: ComponentContext): Promise<
     { clock, logger, onRequest: createClientMetrics(metrics) },
   );
   const informers = new InformerFactory({ client, clock, random, logger });
+  const record = (occurrence: ReturnType<typeof startOf>): void =>
+    void recordEvent(client, options.hostnameOverride, clock.wallMs(), occurrence).catch((error: unknown) =>
+      logger.debug("Failed to write event", { error }),
+    );
   const loop = new SyncLoop({
+    onHealthPortFailure: (service, error) => record(healthPortFailureOf(options.hostnameOverride, service, error)),
     informers,
     clock,
     logger,
@@ -69,10 +74,7 @@ async function start(options: ProxyOptions, context: ComponentContext): Promise<
       (error: unknown) => void logger.warn("Failed to start the metrics server", { error }),
     ),
   ]);
-  if (options.proxyMode === "nftables")
-    announceStart(client, options.hostnameOverride, clock.wallMs()).catch((error: unknown) =>
-      logger.debug("Failed to write event", { error }),
-    );
+  if (options.proxyMode === "nftables") record(startOf(options.hostnameOverride));
   const tasks = new TaskGroup();
   informers.start();
   tasks.run("sync loop", (signal) => loop.run(signal));

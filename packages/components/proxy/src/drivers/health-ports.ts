@@ -13,6 +13,7 @@ export class HealthPorts {
   constructor(
     readonly isProxyHealthy: () => boolean,
     readonly logger: Logger,
+    readonly onFailure: (service: ServiceHealth, error: Error) => void,
   ) {}
 
   async sync(services: readonly ServiceHealth[]): Promise<void> {
@@ -27,7 +28,8 @@ export class HealthPorts {
     await Promise.all([...this.#servers.keys()].map((port) => this.#close(port)));
   }
 
-  async #open({ namespace, name, port }: ServiceHealth): Promise<void> {
+  async #open(service: ServiceHealth): Promise<void> {
+    const { namespace, name, port } = service;
     const server = createServer((_request, response) => {
       const health = this.#health.get(port);
       if (health === undefined) {
@@ -44,7 +46,9 @@ export class HealthPorts {
       this.#servers.set(port, server);
       this.#failed.delete(port);
     } catch (error) {
-      if (!this.#failed.has(port)) this.logger.error("Failed to start healthcheck", { service: `${namespace}/${name}`, port, error });
+      if (this.#failed.has(port)) return;
+      this.logger.error("Failed to start healthcheck", { service: `${namespace}/${name}`, port, error });
+      this.onFailure(service, error as Error);
       this.#failed.add(port);
     }
   }

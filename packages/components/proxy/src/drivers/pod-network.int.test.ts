@@ -8,6 +8,7 @@ import { silentLogger } from "@lenj/base";
 import { describeNeeding } from "@lenj/base/testing";
 import { formatFullSync, planRules } from "../core/rule-plan.js";
 import { HealthPorts } from "./health-ports.js";
+import { healthPortFailureOf } from "./proxy-events.js";
 
 const moduleURL = (name: string): string => JSON.stringify(new URL(name, import.meta.url).href);
 
@@ -73,6 +74,26 @@ describeNeeding(["root", "ip", "nft"], "removeServiceRules()", () => {
   });
 });
 
+describeNeeding(["root", "ip", "nft"], "SyncLoop", () => {
+  it.each([true, false])("serves node ports on the loopback address only if it serves Services: %s", (servesServices) => {
+    const output = inNamespace(`
+      const { SyncLoop } = await import(${moduleURL("./sync-loop.js")});
+      const { silentLogger: logger, SystemClock } = await import("@lenj/base");
+      const { Registry } = await import("prom-client");
+      const informer = { addHandler() {}, addIndex() {}, lister: { get() {}, list: () => [], byIndex: () => [] } };
+      const informers = { informer: () => informer, waitForSync: async () => {} };
+      const options = { nodeName: "n1", clusterCIDR: "10.244.0.0/16", minSyncPeriodMs: 0, closeWaitMs: 0, servesServices: ${servesServices} };
+      const loop = new SyncLoop({ ...options, informers, clock: new SystemClock(), logger, metrics: new Registry() });
+      void loop.run(new AbortController().signal);
+      for (let tries = 0; tries < 1000 && !loop.hasSynced; tries++) await new Promise((resolve) => setTimeout(resolve, 20));
+      show("cat", "/proc/sys/net/ipv4/conf/all/route_localnet");
+      console.log(loop.hasSynced, String(execFileSync("nft", ["list", "ruleset"])).includes("elements = { 127.0.0.1 }"));
+      await loop.close();
+      process.exit();`);
+    expect(output).toBe(`${Number(servesServices)}\ntrue ${servesServices}`);
+  });
+});
+
 describeNeeding(["root", "ip", "nft"], "HealthPorts", () => {
   it("answers while the service has the port, and goes on when another is taken", async () => {
     const taken = createServer().listen(0, "0.0.0.0");
@@ -86,11 +107,17 @@ describeNeeding(["root", "ip", "nft"], "HealthPorts", () => {
           .on("error", (error: NodeJS.ErrnoException) => resolve(error.code ?? ""))
           .end();
       });
-    const ports = new HealthPorts(() => true, silentLogger);
+    const notes: unknown[] = [];
+    const ports = new HealthPorts(
+      () => true,
+      silentLogger,
+      (failed, error) => notes.push(healthPortFailureOf("n1", failed, error).note),
+    );
     const service = { namespace: "default", name: "web", port, localEndpoints: 1 };
     try {
       await ports.sync([{ ...service, name: "other", port: takenPort }, service]);
       expect(await status()).toBe(200);
+      expect(notes).toEqual([expect.stringMatching(/^node n1 failed to start healthcheck "default\/other" .*: address already in use$/)]);
       const hasIPv6 = Object.values(networkInterfaces()).some((addresses) => addresses?.some(({ address }) => address === "::1"));
       if (hasIPv6) expect(await status("::1")).toBe(200);
       await ports.sync([{ ...service, localEndpoints: 0 }]);

@@ -26,6 +26,7 @@ export interface ServiceKeeperOptions {
   readonly clusterCIDR: string;
   readonly onChange: () => void;
   readonly isHealthy: () => boolean;
+  readonly onHealthPortFailure: HealthPorts["onFailure"];
 }
 
 /** What is kept for a family of addresses, while the node and the options are those of `madeFor`. */
@@ -48,7 +49,7 @@ export class ServiceKeeper {
 
   constructor(readonly options: ServiceKeeperOptions) {
     const { informers, logger } = options;
-    this.#healthPorts = new HealthPorts(options.isHealthy, logger);
+    this.#healthPorts = new HealthPorts(options.isHealthy, logger, options.onHealthPortFailure);
     this.#services = informers.informer<corev1.Service>(resources.services);
     this.#slices = informers.informer<discoveryv1.EndpointSlice>(resources.endpointSlices);
     this.#slices.addIndex(serviceIndex, (slice) => [ownerKeyOf(slice)]);

@@ -12,6 +12,7 @@ import { isProxyHealthy, type ProxyState, removalTaint } from "../core/proxy-hea
 import { planRoutes } from "../core/route-plan.js";
 import { rememberHalfClosed } from "./conntrack-timeouts.js";
 import { routeLoopback } from "./forwarding.js";
+import type { HealthPorts } from "./health-ports.js";
 import { PodNetwork } from "./pod-network.js";
 import { ServiceKeeper } from "./service-keeper.js";
 
@@ -26,6 +27,7 @@ export interface SyncLoopOptions {
   readonly closeWaitMs: number;
   /** False: another proxy does, and only the pods' network is kept. */
   readonly servesServices: boolean;
+  readonly onHealthPortFailure: HealthPorts["onFailure"];
 }
 
 const retryMs = 1_000;
