@@ -38,6 +38,8 @@ export interface ControllerManagerConfig {
   readonly terminatedPodGCThreshold: number;
   /** Empty: node ranges are not allocated. */
   readonly clusterCIDRs: readonly string[];
+  /** No node range overlaps them. */
+  readonly serviceCIDRs: readonly string[];
   readonly nodeCIDRMaskSize: number;
   readonly nodeCIDRMaskSizeIPv6: number;
   /** Addresses for Services of type LoadBalancer; empty: another controller gives them. */
@@ -88,6 +90,7 @@ export const defaultConfig: ControllerManagerConfig = {
   largeClusterSizeThreshold: 50,
   terminatedPodGCThreshold: 12_500,
   clusterCIDRs: [],
+  serviceCIDRs: [],
   nodeCIDRMaskSize: 24,
   nodeCIDRMaskSizeIPv6: 64,
   loadBalancerRange: "",

@@ -81,7 +81,9 @@ export function planLegacyToken({ object, isAutomatic, isInUse, trackedSinceMs, 
   // A day that cannot be read may have been yesterday.
   if (!isAutomatic || isInUse || trackedSinceMs === undefined || Number.isNaN(usedMs)) return tomorrow;
   const isOld = (ms: number): boolean => ms + periodMs < nowMs;
-  if (!isOld(trackedSinceMs) || !isOld(usedMs) || !isOld(parseTime(creationTimestamp) ?? nowMs)) return tomorrow;
+  // A date stands for any time of its day.
+  const isOldDay = (ms: number): boolean => isOld(ms + dayMs - 1);
+  if (!isOldDay(trackedSinceMs) || !isOldDay(usedMs) || !isOld(parseTime(creationTimestamp) ?? nowMs)) return tomorrow;
   const resource = resources.secrets;
   const invalidMs = Date.parse(labels[INVALID_SINCE] ?? "");
   if (Number.isNaN(invalidMs)) {
@@ -91,6 +93,6 @@ export function planLegacyToken({ object, isAutomatic, isInUse, trackedSinceMs, 
       actions: [{ verb: "patch", type: "merge", resource, object, body, because: "its token was not used during the clean-up period" }],
     };
   }
-  if (!isOld(invalidMs)) return tomorrow;
+  if (!isOldDay(invalidMs)) return tomorrow;
   return { actions: [{ verb: "delete", resource, object, because: "its token was not used since it was invalidated" }] };
 }

@@ -38,6 +38,13 @@ describe("planLegacyToken()", () => {
     expect(plan(object)).toEqual(verbs);
   });
 
+  it("takes a date for the end of its day", () => {
+    const nowMs = at("2025-06-01T12:00:00Z");
+    expect(["2025-05-01", "2025-05-02"].map((date) => plan(token(lastUsed(date)), { nowMs }))).toEqual([["patch"], undefined]);
+    expect(plan(token(invalid("2025-05-02")), { nowMs })).toBeUndefined();
+    expect(plan(token({}), { nowMs, trackedSinceMs: at("2025-05-02") })).toBeUndefined();
+  });
+
   it("touches nothing before uses have been known for long enough", () => {
     expect(plan(token({}), { trackedSinceMs: at("2025-05-20") })).toBeUndefined();
     expect(plan(token({}), { trackedSinceMs: undefined })).toBeUndefined();

@@ -5,7 +5,7 @@
 // IP3. What was meant for a node stays with it until it has a range: a write whose answer was lost may have taken effect.
 // Source: pkg/controller/nodeipam/ipam/range_allocator.go.
 import { objectName, resources } from "@lenj/client";
-import { defineController, itself, type Plan, watch } from "@lenj/controller-runtime";
+import { defineController, itself, type Plan, type PlannedEvent, watch } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
 import { CIDRSet } from "./cidr-set.js";
@@ -15,6 +15,7 @@ export function createNodeIPAMController(context: ControllerContext): Controller
   const sets = config.clusterCIDRs.map(
     (cidr) => new CIDRSet(cidr, cidr.includes(":") ? config.nodeCIDRMaskSizeIPv6 : config.nodeCIDRMaskSize),
   );
+  for (const set of sets) for (const range of config.serviceCIDRs) set.occupy(range);
   const nodes = context.informers.informer<corev1.Node>(resources.nodes);
   const rangesOf = (node: corev1.Node): readonly string[] =>
     node.spec?.podCIDRs ?? (node.spec?.podCIDR === undefined || node.spec.podCIDR === "" ? [] : [node.spec.podCIDR]);
@@ -67,13 +68,18 @@ export function createNodeIPAMController(context: ControllerContext): Controller
 }
 
 function planRanges({ object, ranges }: { readonly object: corev1.Node; readonly ranges: readonly string[] | undefined }): Plan {
+  const eventsOf = (reason: string): PlannedEvent[] => [
+    { type: "Normal", reason, message: `Node ${objectName(object)} status is now: ${reason}` },
+  ];
   if (ranges === undefined) {
-    const message = `Node ${objectName(object)} status is now: CIDRNotAvailable`;
     return {
-      events: [{ type: "Normal", reason: "CIDRNotAvailable", message }],
+      events: eventsOf("CIDRNotAvailable"),
       problem: "failed to allocate cidr: CIDR allocation failed; there are no remaining CIDRs left to allocate in the accepted range",
     };
   }
   const body = { spec: { podCIDR: ranges[0], podCIDRs: ranges } };
-  return { actions: [{ verb: "patch", type: "merge", resource: resources.nodes, object, body, because: "it has no pod CIDR" }] };
+  return {
+    actions: [{ verb: "patch", type: "merge", resource: resources.nodes, object, body, because: "it has no pod CIDR" }],
+    failureEvents: () => eventsOf("CIDRAssignmentFailed"),
+  };
 }

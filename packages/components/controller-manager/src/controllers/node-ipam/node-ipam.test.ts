@@ -59,6 +59,15 @@ describe("node IPAM controller", () => {
     await cluster.close();
   });
 
+  it("leaves out the range of the Services", async () => {
+    const config = { clusterCIDRs: ["10.0.0.0/16"], serviceCIDRs: ["10.0.0.0/23", "fd00::/108"] };
+    const cluster = await startTestCluster({ controllers: [createNodeIPAMController], config });
+    await cluster.client.create(resources.nodes, node("a"));
+    await cluster.pass();
+    expect(rangesOf(cluster)).toEqual({ a: ["10.0.2.0/24"] });
+    await cluster.close();
+  });
+
   it("gives no range twice though the answer to a write was lost", async () => {
     const cluster = await start(["10.0.0.0/23"]);
     const { client } = cluster;
@@ -90,7 +99,9 @@ describe("node IPAM controller", () => {
     expect(rangesOf(cluster)).toEqual({ a: ["10.0.0.0/24"] });
     await client.create(resources.nodes, node("b"));
     await cluster.pass(1_000);
-    expect(client.objects<corev1.Event>(resources.events).map(({ reason }) => reason)).toContain("CIDRNotAvailable");
+    expect(client.objects<corev1.Event>(resources.events).map(({ reason }) => reason)).toEqual(
+      expect.arrayContaining(["CIDRAssignmentFailed", "CIDRNotAvailable"]),
+    );
     await client.delete(resources.nodes, { name: "a" });
     await cluster.pass(600_000);
     expect(rangesOf(cluster)).toEqual({ b: ["10.0.0.0/24"] });

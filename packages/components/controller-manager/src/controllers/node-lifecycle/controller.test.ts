@@ -168,3 +168,15 @@ it("marks a pod that is bound to a node which is not ready, and leaves the node'
   expect(marked.map(({ metadata }) => metadata?.name)).toEqual(["late"]);
   await close();
 });
+
+it("counts the startup grace period from a node's creation", async () => {
+  const cluster = await start({});
+  const creationTimestamp = new Date(cluster.clock.wallMs() - 55_000).toISOString().replace(/\.\d+/, "");
+  await cluster.client.seed(resources.nodes, { metadata: { name: "old", creationTimestamp } });
+  const reason = () => cluster.client.objects<corev1.Node>(resources.nodes)[0]?.status?.conditions?.[0]?.reason;
+  await cluster.pass(1_000);
+  expect(reason()).toBeUndefined();
+  await cluster.pass(10_000);
+  expect(reason()).toBe("NodeStatusNeverUpdated");
+  await cluster.close();
+});

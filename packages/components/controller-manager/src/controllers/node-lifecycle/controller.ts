@@ -9,6 +9,7 @@ import { Counter } from "@lenj/component-base/metrics";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { coordinationv1, corev1 } from "@lenj/proto/k8s";
 import { type Controller, type ControllerContext, joinControllers } from "../../controller-context.js";
+import { parseTime } from "../../core/time.js";
 import { addNodeIndex } from "../../observe/index-names.js";
 import { type Evictions, planNode } from "./plan.js";
 import { needsMark, planMarks, planNodeWrites } from "./writes.js";
@@ -69,11 +70,14 @@ function createNodeMonitor(context: ControllerContext): Controller {
     const node = nodes.lister.get(undefined, name);
     if (node === undefined) return;
     const ready = readyOf(node);
-    const mark = `${leases.lister.get(LEASE_NAMESPACE, name)?.spec?.renewTime ?? ""} ${ready && (ready.lastHeartbeatTime ?? "")}`;
+    const lease = leases.lister.get(LEASE_NAMESPACE, name);
+    const mark = `${lease?.spec?.renewTime ?? ""} ${ready && (ready.lastHeartbeatTime ?? "")}`;
     if (heard.get(name)?.mark === mark) return;
+    // A node that has never reported has been silent since its creation.
+    const createdMs = ready || lease || heard.has(name) ? undefined : parseTime(node.metadata?.creationTimestamp);
     heard.set(name, {
       mark,
-      atMs: clock.monotonicMs(),
+      atMs: clock.monotonicMs() - (createdMs === undefined ? 0 : Math.max(0, clock.wallMs() - createdMs)),
       graceMs: ready === undefined ? config.nodeStartupGracePeriodMs : config.nodeMonitorGracePeriodMs,
     });
   };

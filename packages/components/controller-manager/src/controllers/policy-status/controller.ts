@@ -3,9 +3,8 @@ import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { admissionregistrationv1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
 import { type Definition, loadObjectTypes, type ObjectTypes } from "./object-types.js";
-import { planPolicyStatus } from "./plan.js";
+import { planPolicyStatus, policies } from "./plan.js";
 
-export const policies = { group: "admissionregistration.k8s.io", version: "v1", resource: "validatingadmissionpolicies" } as const;
 const definitions = { group: "apiextensions.k8s.io", version: "v1", resource: "customresourcedefinitions" } as const;
 
 export function createPolicyStatusController(context: ControllerContext): Controller {

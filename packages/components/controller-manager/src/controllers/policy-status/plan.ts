@@ -14,6 +14,8 @@ import type { Plan } from "@lenj/controller-runtime";
 import type { admissionregistrationv1 } from "@lenj/proto/k8s";
 import type { ObjectType } from "./object-types.js";
 
+export const policies = { group: "admissionregistration.k8s.io", version: "v1", resource: "validatingadmissionpolicies" } as const;
+
 export interface ObservedPolicy {
   readonly object: admissionregistrationv1.ValidatingAdmissionPolicy;
   readonly types: readonly ObjectType[];
@@ -37,7 +39,10 @@ export function planPolicyStatus({ object, types, params }: ObservedPolicy): Pla
     ...check(`spec.validations[${i}].messageExpression`, messageExpression),
   ]);
   const typeChecking = expressionWarnings.length === 0 ? {} : { expressionWarnings };
-  return { status: () => ({ ...status, observedGeneration, typeChecking }) };
+  const kind = { apiVersion: "admissionregistration.k8s.io/v1", kind: "ValidatingAdmissionPolicy" };
+  const body = { ...kind, metadata: { name: metadata?.name }, status: { observedGeneration, typeChecking } };
+  const apply = { verb: "patch", type: "apply", fieldManager: "validatingadmissionpolicy-status", subresource: "status" } as const;
+  return { actions: [{ ...apply, resource: policies, object, body, because: "its expressions have been type-checked" }] };
 }
 
 function mistakeIn(

@@ -2,7 +2,8 @@
 import type { KubeObject } from "@lenj/client";
 import type { admissionregistrationv1 } from "@lenj/proto/k8s";
 import { startTestCluster, type TestCluster } from "../../testing/test-cluster.js";
-import { createPolicyStatusController, policies } from "./controller.js";
+import { createPolicyStatusController } from "./controller.js";
+import { policies } from "./plan.js";
 
 let cluster: TestCluster;
 beforeEach(async () => {
@@ -70,4 +71,12 @@ it("knows the metadata of custom objects, of which their definitions say nothing
   );
   expect(missing).toContain("undefined field 'retries'");
   expect(others).toEqual([]);
+});
+
+it("applies the status as upstream's field manager", async () => {
+  await warningsOf("deployments", "true");
+  const { metadata } = await cluster.client.get(policies, { name: "p" });
+  expect(metadata?.managedFields?.filter(({ subresource }) => subresource === "status")).toMatchObject([
+    { manager: "validatingadmissionpolicy-status", operation: "Apply" },
+  ]);
 });

@@ -3,7 +3,7 @@
 
 import { formatTime } from "@lenj/apimachinery";
 import { type IPRange, parseIPRange, parseZonedIP } from "@lenj/base";
-import type { Plan } from "@lenj/controller-runtime";
+import type { Action, Plan } from "@lenj/controller-runtime";
 import type { metav1, networkingv1 } from "@lenj/proto/k8s";
 import { changed } from "../../core/changed.js";
 import { parseTime } from "../../core/time.js";
@@ -24,25 +24,28 @@ export interface ObservedServiceCIDR {
 
 export function planServiceCIDR({ object, all, addresses, nowMs }: ObservedServiceCIDR): Plan {
   const { deletionTimestamp, finalizers = [] } = object.metadata ?? {};
-  const condition = (status: "True" | "False", message: string, reason = ""): NonNullable<Plan["status"]> => {
+  const condition = (status: "True" | "False", message: string, reason = ""): Action[] => {
     const before = object.status?.conditions?.find(({ type }) => type === "Ready");
-    const lastTransitionTime = before?.status === status ? (before.lastTransitionTime ?? formatTime(nowMs)) : formatTime(nowMs);
-    const ready: metav1.Condition = { type: "Ready", status, reason, message, lastTransitionTime };
-    return () => ({ conditions: [...(object.status?.conditions ?? []).filter(({ type }) => type !== "Ready"), ready] });
+    if (before?.status === status && (before.reason ?? "") === reason && before.message === message) return [];
+    const ready: metav1.Condition = { type: "Ready", status, reason, message, lastTransitionTime: formatTime(nowMs) };
+    const metadata = { name: object.metadata?.name };
+    const body = { apiVersion: "networking.k8s.io/v1", kind: "ServiceCIDR", metadata, status: { conditions: [ready] } };
+    const apply = { verb: "patch", type: "apply", fieldManager: "service-cidr-controller", subresource: "status" } as const;
+    return [{ ...apply, resource: serviceCIDRs, object, body, because: message }];
   };
   const keep = (next: readonly string[], because: string): Plan => ({
     actions: [{ verb: "update", resource: serviceCIDRs, object: changed(object, { metadata: { finalizers: next } }), because }],
   });
   if (deletionTimestamp === undefined) {
-    const protection = finalizers.includes(finalizer)
+    const protection: Plan = finalizers.includes(finalizer)
       ? {}
       : keep([...finalizers, finalizer], "it must not be deleted while its addresses are in use");
-    return { ...protection, status: condition("True", "Kubernetes Service CIDR is ready") };
+    return { actions: [...(protection.actions ?? []), ...condition("True", "Kubernetes Service CIDR is ready")] };
   }
   if (!finalizers.includes(finalizer)) return {};
   if (isNeeded(object, all, addresses)) {
     const message = "There are still IPAddresses referencing the ServiceCIDR, please remove them or create a new ServiceCIDR";
-    return { status: condition("False", message, "Terminating") };
+    return { actions: condition("False", message, "Terminating") };
   }
   const leftMs = (parseTime(deletionTimestamp) ?? 0) + graceMs - nowMs;
   if (leftMs > 0) return { requeueAfterMs: leftMs };

@@ -27,6 +27,9 @@ it("gives out addresses of a range once it is ready, and none when it is on its 
   await create("more", "10.77.0.0/24");
   await cluster.pass();
   expect(await readiness("more")).toBe("True : Kubernetes Service CIDR is ready");
+  expect((await find("more"))?.metadata?.managedFields).toContainEqual(
+    expect.objectContaining({ manager: "service-cidr-controller", operation: "Apply", subresource: "status" }),
+  );
   await service("web", "10.77.0.9");
   await cluster.client.delete(serviceCIDRs, { name: "more" });
   await cluster.pass(20_000);

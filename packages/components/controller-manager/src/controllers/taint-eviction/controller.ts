@@ -4,20 +4,20 @@ import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
 import { addNodeIndex } from "../../observe/index-names.js";
-import { cancellation, planTaintEviction } from "./plan.js";
+import { cancellation, type ObservedPodOnNode, planTaintEviction } from "./plan.js";
 
 export function createTaintEvictionController(context: ControllerContext): Controller {
   const nodes = context.informers.informer<corev1.Node>(resources.nodes);
   const pods = context.informers.informer<corev1.Pod>(resources.pods);
   const podsOf = addNodeIndex(pods);
-  /** The deadlines of pods, by uid; those that are gone are forgotten with them. */
-  const waiting = new Map<string, number>();
+  /** The deadlines of pods and the taints that set them, by uid; those that are gone are forgotten with them. */
+  const waiting = new Map<string, Pick<ObservedPodOnNode, "deadlineMs" | "taints">>();
   const recorder = context.recorder("taint-eviction-controller");
   pods.addHandler({
     onDelete: (pod) => {
       const { namespace = "", name = "", uid = "" } = pod.metadata ?? {};
       const { type, reason, message } = cancellation(pod);
-      if ((waiting.get(uid) ?? 0) > context.clock.wallMs())
+      if ((waiting.get(uid)?.deadlineMs ?? 0) > context.clock.wallMs())
         recorder.event({ apiVersion: "v1", kind: "Pod", namespace, name }, type, reason, message);
       waiting.delete(uid);
     },
@@ -41,13 +41,16 @@ export function createTaintEvictionController(context: ControllerContext): Contr
       const object = pods.lister.getByKey(name);
       const nodeName = object?.spec?.nodeName ?? "";
       if (object === undefined || nodeName === "") return undefined;
-      return { object, taints: taintsOf(nodeName), deadlineMs: waiting.get(object.metadata?.uid ?? ""), nowMs: context.clock.wallMs() };
+      const { deadlineMs, taints = [] } = waiting.get(object.metadata?.uid ?? "") ?? {};
+      // Deleting a node cancels no eviction.
+      const isNodeGone = nodes.lister.get(undefined, nodeName) === undefined;
+      return { object, taints: isNodeGone ? taints : taintsOf(nodeName), deadlineMs, nowMs: context.clock.wallMs() };
     },
     plan: (observed) => {
       const plan = planTaintEviction(observed);
       const uid = observed.object.metadata?.uid ?? "";
       if (plan.deadlineMs === undefined) waiting.delete(uid);
-      else waiting.set(uid, plan.deadlineMs);
+      else waiting.set(uid, { deadlineMs: plan.deadlineMs, taints: observed.taints });
       return plan;
     },
   });

@@ -106,3 +106,16 @@ it("says that it cancels the eviction of a pod that goes before its time", async
   ]);
   await close();
 });
+
+it("evicts a pod at its time although the node has been deleted", async () => {
+  const { client, pass, close } = await startTestCluster({ controllers: [createTaintEvictionController] });
+  await client.seed<corev1.Node>(resources.nodes, { metadata: { name: "n1" }, spec: { taints: [byHand] } });
+  await client.seed(resources.pods, pod([tolerating(30)]));
+  await pass(1_000);
+  await client.delete(resources.nodes, { name: "n1" });
+  await pass(1_000);
+  expect(client.objects(resources.events)).toEqual([]);
+  await pass(30_000);
+  expect(client.objects<corev1.Event>(resources.events)[0]?.message).toBe("Marking for deletion Pod shop/a");
+  await close();
+});
