@@ -35,6 +35,7 @@ const statements = Object.entries<Statement>({
   "ct state (\\S+)": (_, states) => states.split(",").includes("new"),
   "ct status dnat": ({ packet }) => packet.isTranslated === true,
   "fib saddr type local": ({ isFromNode }) => isFromNode,
+  'iif != "lo"': ({ isFromNode }) => !isFromNode,
   "meta mark and (\\S+) == (\\S+)": ({ packet }, mask, value) => (packet.mark & Number(mask)) === Number(value),
   "meta mark set mark (x?or) (\\S+)": ({ packet }, operator, bits) => {
     packet.mark = operator === "or" ? packet.mark | Number(bits) : packet.mark ^ Number(bits);
