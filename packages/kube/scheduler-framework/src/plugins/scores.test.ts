@@ -168,3 +168,12 @@ it("ImageLocality counts the images of volumes", () => {
   const nodes = snapshotOf([node("has", { images: { "model:1": 2_000 * mebibyte } }), node("lacks")]);
   expect(scoresOf(imageLocality, about, nodes)).toEqual({ has: 100, lacks: 0 });
 });
+
+it("spreads over nodes that share a hostname label", () => {
+  const [topologyKey, labels] = ["kubernetes.io/hostname", { app: "web" }];
+  const same = { [topologyKey]: "same" };
+  const nodes = [node("a", { labels: same, pods: [pod({ labels })] }), node("b", { labels: same })];
+  const constraint = { topologyKey, maxSkew: 1, whenUnsatisfiable: "ScheduleAnyway" as const, labelSelector: { matchLabels: labels } };
+  const wanted = pod({ labels, spec: { topologySpreadConstraints: [constraint] } });
+  expect(scoresOf(podTopologySpread, wanted, snapshotOf(nodes))).toEqual({ a: 0, b: 100 });
+});

@@ -46,7 +46,7 @@ export function compileConstraints(pod: corev1.Pod, constraints: readonly corev1
 /** Nodes that lack one of `keys`, or that the pod could not use anyway, do not count. */
 export function countDomains(pod: corev1.Pod, constraint: Constraint, keys: readonly string[], snapshot: NodeSnapshot): DomainCounts {
   const { topologyKey } = constraint;
-  const families = [...familiesIn(snapshot).all()].filter(({ example }) => isSelected(pod, constraint, example));
+  const families = selectedFamilies(pod, constraint, snapshot);
   const nodeStats = nodeStatsOf(snapshot);
   if (!constraint.honoursTaints && !(constraint.honoursAffinity && isChoosy(pod)) && nodeStats.haveAll(keys))
     return { counts: sumCounts(families.map((family) => family.domains(topologyKey))), domains: nodeStats.domains(topologyKey).size };
@@ -57,6 +57,13 @@ export function countDomains(pod: corev1.Pod, constraint: Constraint, keys: read
   }
   return { counts: countWithin(families, domainOf), domains: new Set(domainOf.values()).size };
 }
+
+const selectedFamilies = (pod: corev1.Pod, constraint: Constraint, snapshot: NodeSnapshot): PodFamily[] =>
+  [...familiesIn(snapshot).all()].filter(({ example }) => isSelected(pod, constraint, example));
+
+/** Pods of the selection by the name of their node. */
+export const countByNode = (pod: corev1.Pod, constraint: Constraint, snapshot: NodeSnapshot): ReadonlyMap<string, number> =>
+  sumCounts(selectedFamilies(pod, constraint, snapshot).map(({ nodes }) => nodes));
 
 function countWithin(families: readonly PodFamily[], domainOf: ReadonlyMap<string, string>): Map<string, number> {
   const counts = new Map<string, number>();

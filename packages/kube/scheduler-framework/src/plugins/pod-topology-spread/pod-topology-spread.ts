@@ -4,7 +4,15 @@ import type { corev1 } from "@lenj/proto/k8s";
 import { type Plugin, scoreMax } from "../../core/framework.js";
 import type { NodeInfo, NodeSnapshot } from "../../core/node-snapshot.js";
 import { Tally } from "../../core/pod-families.js";
-import { type Constraint, compileConstraints, countDomains, countsPod, systemDefaults, withOwnSelector } from "./constraints.js";
+import {
+  type Constraint,
+  compileConstraints,
+  countByNode,
+  countDomains,
+  countsPod,
+  systemDefaults,
+  withOwnSelector,
+} from "./constraints.js";
 
 interface HardConstraint extends Constraint {
   /** Pods of the selection in each domain that the pod may use. */
@@ -85,18 +93,21 @@ export function createPodTopologySpread(defaults: readonly corev1.TopologySpread
         needsAll,
         constraints: constraints.map((constraint) => {
           const { topologyKey } = constraint;
+          // For scores, each node is a host of its own, even if nodes share the label's value.
+          if (topologyKey === hostname)
+            return { ...constraint, counts: countByNode(pod.pod, constraint, snapshot), weight: Math.log(counted.length + 2) };
           const { counts } = countDomains(pod.pod, constraint, needsAll ? keys : [], snapshot);
-          const domains = topologyKey === hostname ? counted.length : new Set(counted.map(({ labels }) => labels[topologyKey])).size;
+          const domains = new Set(counted.map(({ labels }) => labels[topologyKey] ?? "")).size;
           return { ...constraint, counts, weight: Math.log(domains + 2) };
         }),
       };
     },
-    score: (_pod, { labels }, state) => {
+    score: (_pod, { name, labels }, state) => {
       const { constraints, needsAll } = state as ScoreState;
       let score = 0;
       for (const { topologyKey, counts, maxSkew, weight } of constraints) {
         const value = labels[topologyKey];
-        if (value !== undefined) score += (counts.get(value) ?? 0) * weight + (maxSkew - 1);
+        if (value !== undefined) score += (counts.get(topologyKey === hostname ? name : value) ?? 0) * weight + (maxSkew - 1);
         else if (needsAll) return ignored;
       }
       return Math.round(score);
