@@ -189,7 +189,8 @@ describeNeeding(["root", "ip", "nft", "busybox"], "runtime on a node of namespac
 
   it("execs with exit codes, timeouts and missing programs", async () => {
     const id = await start(await run(), ["sleep", "1000"]);
-    const answer = await exec(id, ["sh", "-c", "echo hi; echo no >&2; exit 3"]);
+    // A year is more than a timer of Node.js holds.
+    const answer = await exec(id, ["sh", "-c", "echo hi; echo no >&2; exit 3"], 31_536_000n);
     expect({ code: answer.exitCode, out: String(answer.stdout), err: String(answer.stderr) }).toEqual({
       code: 3,
       out: "hi\n",

@@ -1,5 +1,5 @@
 /** A longer timer of Node.js fires at once. */
-const timerMsMax = 2 ** 31 - 1;
+export const timerMsMax = 2 ** 31 - 1;
 
 /** False: the time was over first. */
 export function settlesWithin(promise: Promise<unknown>, timeoutMs: number): Promise<boolean> {

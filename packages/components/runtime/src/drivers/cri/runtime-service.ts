@@ -22,6 +22,7 @@ import { describeExecError, refusedExecutable } from "../containers/start-errors
 import type { ContainerEvent } from "../environment.js";
 import { LaunchError } from "../launcher/launcher.js";
 import type { Runtime } from "../runtime.js";
+import { timerMsMax } from "../settles-within.js";
 import type { StreamingServer } from "../streaming/streaming-server.js";
 import type { PodEvent } from "./encoding.js";
 import { type UnaryHandlers, unary } from "./handlers.js";
@@ -244,7 +245,7 @@ function describeRuntime(runtime: Runtime, verbose: boolean): StatusResponse {
 async function execSync(runtime: Runtime, request: ExecSyncRequest): Promise<ExecSyncResponse> {
   const program = runtime.exec(request.containerId, { argv: request.cmd, terminal: false, stdin: false });
   const output = [collect(program.stdout), collect(program.stderr)];
-  const timeoutMs = Number(request.timeout) * 1_000;
+  const timeoutMs = Math.min(Number(request.timeout) * 1_000, timerMsMax);
   const timeoutError = (): RuntimeError =>
     new RuntimeError("DEADLINE_EXCEEDED", `failed to exec in container: timeout ${request.timeout}s exceeded: context deadline exceeded`);
   let timedOut = false;

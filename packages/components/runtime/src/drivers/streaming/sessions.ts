@@ -125,6 +125,8 @@ function openInput(path: string): Socket {
 
 /** How long a forwarded connection may continue after its client has disconnected. */
 const abandonedMs = 10_000;
+/** As in containerd, a client that has ended its input gets the response for this long. */
+const halfOpenMs = 1_000;
 
 /** Connects a client to a port on the pod's loopback. Rejects with upstream's message if the connection fails. */
 export async function forwardPort(runtime: Runtime, sandbox: SandboxRecord, port: number, client: Substream): Promise<void> {
@@ -137,8 +139,17 @@ export async function forwardPort(runtime: Runtime, sandbox: SandboxRecord, port
   client.pipe(connection.stdin);
   const copied = passOn(connection.stdout, client);
   connection.stderr.resume();
+  const endResponse = (): void => {
+    connection.stdout.unpipe(client).resume();
+    client.end();
+    abandon();
+  };
+  let halfOpen: NodeJS.Timeout | undefined;
+  const onInputEnd = (): void => void (halfOpen = setTimeout(endResponse, halfOpenMs));
   try {
     await connection.started;
+    if (client.readableEnded) onInputEnd();
+    else client.once("end", onInputEnd);
     await copied;
   } catch (error) {
     const reason =
@@ -149,7 +160,8 @@ export async function forwardPort(runtime: Runtime, sandbox: SandboxRecord, port
       `error forwarding port ${port} to pod ${sandbox.id}, uid : failed to execute portforward in network namespace: failed to connect to localhost:${port} inside namespace: ${reason}`,
     );
   } finally {
-    client.off("cut", abandon);
+    client.off("cut", abandon).off("end", onInputEnd);
+    clearTimeout(halfOpen);
     clearTimeout(timer);
     client.unpipe(connection.stdin);
     connection.stdin.destroy();
