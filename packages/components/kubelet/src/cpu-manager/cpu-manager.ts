@@ -66,6 +66,11 @@ export class CPUManager {
     return cpusOf(pod, container, this.options.cpus, this.#assignments);
   }
 
+  /** The container, or without a name any container of the pod, has exclusive CPUs. */
+  hasOwnCPUs(pod: corev1.Pod, container?: string): boolean {
+    return Object.keys(this.#assignments[podUID(pod)] ?? {}).some((name) => name === (container ?? name));
+  }
+
   start(tasks: TaskGroup): void {
     const { clock, logger } = this.ports;
     tasks.run("processors", async (signal) => {

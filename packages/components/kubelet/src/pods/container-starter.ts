@@ -164,6 +164,7 @@ async function configure(
     swapBytes: ports.settings.swapBytes,
     killsWholeOnOOM: ports.settings.killsWholeOnOOM,
     cpusetCpus: ports.cpus?.cpusOf(facts.pod, container.name),
+    hasOwnCPUs: ports.cpus?.hasOwnCPUs(facts.pod, container.name),
     cpusetMems: formatCPUSet(ports.memory?.nodesOf(facts.pod, container.name) ?? []),
     seccomp: ports.settings.seccomp,
     volumeGroups: [...volumes.values()].flatMap(({ groupID }) => groupID ?? []),

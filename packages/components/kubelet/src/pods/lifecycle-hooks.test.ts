@@ -58,3 +58,9 @@ describe("runHook()", () => {
     expect(events.record.mock.calls[0][2]).toBe("LifecycleHTTPFallback");
   });
 });
+
+it("gives the command of a hook without a limit no timeout", async () => {
+  const execSync = jest.fn().mockResolvedValue({ exitCode: 0 });
+  await runHook({ cri: { execSync } } as never, { exec: { command: ["load"] } }, { ...input, timeoutMs: 0 });
+  expect(execSync.mock.calls[0][2]).toBe(0);
+});

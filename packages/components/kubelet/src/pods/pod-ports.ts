@@ -163,8 +163,8 @@ export interface PodProbes {
   /** Starts the probes of a pod's containers. Running probes continue. */
   addPod(uid: string, pod: corev1.Pod): void;
   removePod(uid: string): void;
-  /** Re-evaluates a pod's probes now, because its containers changed. */
-  poke(uid: string): void;
+  /** Re-evaluates a pod's probes now, because its containers changed or a sync begins. */
+  poke(uid: string, isNewSync?: boolean): void;
   /** The container is not probed until the result is called. */
   hold(uid: string, containerName: string): () => void;
   verdict(uid: string, containerName: string, kind: ProbeKind, containerID: string): ProbeVerdict;
@@ -175,7 +175,7 @@ export interface PodCgroups {
   /** The pod's cgroup path, as passed to the runtime. */
   pathOf(pod: corev1.Pod): string;
   /** Creates the pod's cgroup, sized to fit both the pod and `before`, the resources that its containers still have. */
-  ensurePod(pod: corev1.Pod, pidsMax: number | undefined, before?: corev1.Pod): Promise<void>;
+  ensurePod(pod: corev1.Pod, pidsMax: number | undefined, before?: corev1.Pod, hasOwnCPUs?: boolean): Promise<void>;
   /** The CPU and memory settings that the kernel has for the pod's cgroup; undefined if there is none. */
   readSettings(pod: corev1.Pod): CgroupSettings | undefined;
   /** Current memory usage of the pod or of one of its containers, in bytes; 0 if it is not measured. */
@@ -255,7 +255,9 @@ export interface PodPorts {
   /** Undefined: this node manages no cgroups. */
   readonly cgroups: PodCgroups | undefined;
   /** What a container may run on, in the kernel's form. Undefined: everything. */
-  readonly cpus?: { cpusOf(pod: corev1.Pod, container: string): string } | undefined;
+  readonly cpus?:
+    | { cpusOf(pod: corev1.Pod, container: string): string; hasOwnCPUs(pod: corev1.Pod, container?: string): boolean }
+    | undefined;
   readonly memory?: { nodesOf(pod: corev1.Pod, container: string): readonly number[] | undefined } | undefined;
   /** Users of a pod's own. Rejects when all ranges are taken. */
   readonly users: { rangeOf(uid: string): Promise<UserRange> };

@@ -32,17 +32,18 @@ const sentLimits = new WeakMap<ResizeInput["applied"], string>();
 /** Grows the pod's cgroup to fit both sizes, resizes the containers, then sets the cgroup to the new size. */
 export async function resizePod(ports: PodPorts, input: ResizeInput): Promise<ResizeProblem | undefined> {
   const { pod, runtime, applied, signal } = input;
-  const { cri, cgroups, settings } = ports;
+  const { cri, cgroups, cpus, settings } = ports;
   const steps = planResize(pod, runtime, applied);
   if (!applied.has(wholePod)) applied.set(wholePod, pod.spec?.resources ?? {});
-  await cgroups?.ensurePod(pod, settings.podPidsMax, withApplied(pod, applied));
+  await cgroups?.ensurePod(pod, settings.podPidsMax, withApplied(pod, applied), cpus?.hasOwnCPUs(pod));
   const notGrown = await resizeSandbox(ports, input, withApplied(pod, applied));
   if (notGrown !== undefined || !isResized(pod, applied)) return notGrown;
   const problem = memoryProblem(pod, steps, applied, (id) => cgroups?.memoryInUse(pod, id) ?? 0);
   if (problem !== undefined) return problem;
   for (const { containerID, container } of steps) {
     try {
-      await cri.updateContainerResources(containerID, containerResources(pod, container, settings.memoryCapacityBytes), { signal });
+      const resources = containerResources(pod, container, settings.memoryCapacityBytes, cpus?.hasOwnCPUs(pod, container.name));
+      await cri.updateContainerResources(containerID, resources, { signal });
     } catch (error) {
       if (signal.aborted) throw error;
       return { reason: "Error", message: `failed to resize container ${JSON.stringify(container.name)}: ${describeCRIError(error)}` };
@@ -52,7 +53,7 @@ export async function resizePod(ports: PodPorts, input: ResizeInput): Promise<Re
   const running = podContainers(pod).filter(({ container }) => latestContainer(runtime, container.name)?.state === "running");
   // A container that must restart for the resize keeps its old size until then, so the cgroup cannot shrink yet.
   if (running.some(({ container }) => restartsToResize(container, applied, pod))) return undefined;
-  await cgroups?.ensurePod(pod, settings.podPidsMax);
+  await cgroups?.ensurePod(pod, settings.podPidsMax, pod, cpus?.hasOwnCPUs(pod));
   const notShrunk = await resizeSandbox(ports, input, pod);
   if (notShrunk !== undefined) return notShrunk;
   applied.set(wholePod, pod.spec?.resources ?? {});

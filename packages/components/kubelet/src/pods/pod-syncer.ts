@@ -345,7 +345,7 @@ export class PodSyncer {
 
 /** How often a container ran again that the runtime has nothing of any more; undefined: it never ran. */
 function restartsBefore(status: corev1.ContainerStatus | undefined): number | undefined {
-  if (status?.containerID !== undefined) return status.restartCount;
+  if (status?.containerID !== undefined || status?.lastState?.terminated?.containerID !== undefined) return status.restartCount;
   // The status of one that was lost while it ran has counted the restart that is to come.
   return status?.lastState?.terminated === undefined ? undefined : status.restartCount - 1;
 }

@@ -46,6 +46,9 @@ const deferredRetryMs = 5_000;
 /** That the node has seen a deletion is worth a write of its own only where stopping takes longer. */
 const quickStopMs = 1_000;
 
+/** Others may end a pod by its phase, too. */
+const isToEnd = (pod: corev1.Pod): boolean => pod.metadata?.deletionTimestamp !== undefined || isTerminalPhase(pod.status?.phase);
+
 const sizeOf = ({ sandboxes, containers }: PodRuntimeState): number => sandboxes.length + containers.length;
 
 export class PodWorker {
@@ -88,9 +91,7 @@ export class PodWorker {
     this.uid = podUID(pod);
     this.#syncer = new PodSyncer(ports);
     this.#resizeEvents = new ResizeEvents(ports.events);
-    if (isTerminalPhase(pod.status?.phase)) this.#stage = { name: "stopping", verdict: undefined, graceSeconds: 1 };
-    else if (pod.metadata?.deletionTimestamp !== undefined)
-      this.#stage = { name: "stopping", verdict: undefined, graceSeconds: graceSeconds(pod, undefined) };
+    if (isToEnd(pod)) this.#stage = { name: "stopping", verdict: undefined, graceSeconds: graceSeconds(pod, undefined) };
   }
 
   get pod(): corev1.Pod {
@@ -125,7 +126,7 @@ export class PodWorker {
   update(pod: corev1.Pod): void {
     const isNews = hasDesiredStateChanged(this.#pod, pod);
     this.#pod = pod;
-    if (pod.metadata?.deletionTimestamp !== undefined) this.stop({ graceSeconds: graceSeconds(pod, undefined) });
+    if (isToEnd(pod)) this.stop({ graceSeconds: graceSeconds(pod, undefined) });
     if (isNews) this.retry();
   }
 
@@ -237,7 +238,7 @@ export class PodWorker {
     const { observer, clock, probes } = this.ports;
     const runtime = await observer.observe(this.uid, signal);
     probes.addPod(this.uid, this.#pod);
-    probes.poke(this.uid);
+    probes.poke(this.uid, true);
     const target = this.#target();
     this.#allocated = target;
     const status = this.#report(runtime);

@@ -93,7 +93,8 @@ export class PodWorkers {
     }
     const worker = new PodWorker(this.ports, pod, (wanted, before) => {
       const others = this.active().filter((other) => podUID(other) !== uid);
-      return resizeProblem({ ...this.admission(), pod: wanted, others }, before);
+      const { memoryCapacityBytes: memoryBytes, swapBytes = 0 } = this.ports.settings;
+      return resizeProblem({ ...this.admission(), pod: wanted, others, swap: { memoryBytes, swapBytes } }, before);
     });
     this.#workers.set(uid, worker);
     worker.start();

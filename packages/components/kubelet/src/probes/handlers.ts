@@ -1,5 +1,6 @@
 // The four probe handlers. Their messages become events, so they match upstream's.
 
+import { quote } from "@lenj/apimachinery";
 import { emulatedRelease, startDeadline } from "@lenj/base";
 import { concatBytes, decodeUTF8 } from "@lenj/base/bytes";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -7,7 +8,7 @@ import type { ContainerRuntime } from "../cri/container-runtime.js";
 import { criDeadlineExceeded, criErrorCode, describeCRIError } from "../cri/core/errors.js";
 import { formatDelay } from "../pods/core/backoff.js";
 import { expand } from "../pods/core/env/expand.js";
-import { bodyBytesMax, describeConnectError, formatHost, getHTTP, resolvePort } from "./http-get.js";
+import { bodyBytesMax, describeConnectError, formatHost, getHTTP, originOf, resolvePort } from "./http-get.js";
 import type { ProbeNetwork, ProbeOutcome, ProbeTarget } from "./prober.js";
 
 type Commands = Pick<ContainerRuntime, "execSync">;
@@ -64,7 +65,7 @@ async function probeExec(cri: Commands, containerID: string, command: readonly s
     if (criErrorCode(error) === criDeadlineExceeded)
       return {
         result: "failure",
-        output: `command timed out: ${JSON.stringify(command.join(" "))} timed out after ${formatDelay(timeoutMs)}`,
+        output: `command timed out: ${quote(command.join(" "))} timed out after ${formatDelay(timeoutMs)}`,
       };
     return { result: "error", output: describeCRIError(error) };
   }
@@ -76,7 +77,8 @@ async function probeHTTP(
   target: ProbeTarget,
   timeoutMs: number,
 ): Promise<ProbeOutcome> {
-  resolvePort(action.port, target.container);
+  // A request that cannot be built has no result, so it restarts no container.
+  originOf(action, target);
   try {
     const { code, body, bodyProblem } = await getHTTP(network, action, target, { timeoutMs, userAgent: `kube-probe/${emulatedRelease()}` });
     if (bodyProblem !== undefined) return { result: "error", output: bodyProblem, state: "failure" };

@@ -23,6 +23,13 @@ export interface GetTarget {
   readonly podIP: string;
 }
 
+/** Throws for an unknown port, and for a host that no URL can have, such as one with a scheme or a port. */
+export function originOf({ scheme = "HTTP", host, port }: corev1.HTTPGetAction, { podIP, container }: GetTarget): string {
+  const origin = `${scheme.toLowerCase()}://${formatHost(host || podIP)}:${resolvePort(port, container)}`;
+  if (host && (host.includes("/") || !URL.canParse(origin))) throw new Error(`parse ${JSON.stringify(origin)}: invalid host`);
+  return origin;
+}
+
 /**
  * The status code and the start of the body; rejects in Go's words. Redirects are followed on the same host; one that leads
  * elsewhere is the final response, because a pod must not redirect the node's requests to other hosts.
@@ -33,9 +40,7 @@ export async function getHTTP(
   target: GetTarget,
   options: { timeoutMs: number; userAgent: string; signal?: AbortSignal | undefined },
 ): Promise<ProbeReply> {
-  const scheme = (action.scheme ?? "HTTP").toLowerCase();
-  const authority = `${formatHost(action.host || target.podIP)}:${resolvePort(action.port, target.container)}`;
-  const first = { origin: `${scheme}://${authority}`, path: requestTarget(action.path ?? "") };
+  const first = { origin: originOf(action, target), path: requestTarget(action.path ?? "") };
   const headers = requestHeaders(action.httpHeaders ?? [], options.userAgent);
   const deadline = options.timeoutMs === 0 ? undefined : startDeadline(network.clock, options.timeoutMs, options.signal);
   const signal = deadline?.signal ?? options.signal ?? new AbortController().signal;
@@ -62,7 +67,11 @@ async function follow(first: Hop, get: (hop: Hop) => Promise<ProbeReply>): Promi
     if (next === undefined || next.hostname !== new URL(first.origin).hostname) return reply;
     if (redirects + 1 >= redirectsMax) throw new Error(`Get ${JSON.stringify(next.href)}: stopped after ${redirectsMax} redirects`);
     // Only a relative redirect keeps a custom Host.
-    const headers = URL.canParse(reply.location ?? "") ? hop.headers.filter(([name]) => name !== "Host") : hop.headers;
+    const isAbsolute = URL.canParse(reply.location ?? "");
+    const headers = hop.headers.filter(([name]) => name !== "Referer" && !(isAbsolute && name === "Host"));
+    const isDowngrade = hop.origin.startsWith("https:") && next.protocol === "http:";
+    const own = first.headers.find(([name]) => name === "Referer");
+    if (own !== undefined || !isDowngrade) headers.push(own ?? ["Referer", hop.origin + hop.path]);
     hop = { origin: next.origin, path: next.pathname + next.search, headers };
   }
 }
@@ -110,6 +119,7 @@ const goWords: Readonly<Record<string, string>> = {
 export function describeConnectError(error: NodeJS.ErrnoException, host: string, port: number): string {
   const words = goWords[error.code ?? ""];
   if (words !== undefined) return `dial tcp ${formatHost(host)}:${port}: ${words}`;
+  if (error.code === "ENOTFOUND") return `dial tcp: lookup ${host}: no such host`;
   if (error.code === "ECONNRESET") return "EOF";
   return error.message;
 }

@@ -64,3 +64,31 @@ it.each<[string, number, number[]]>([
   expect(times).toEqual(expected);
   set.close();
 });
+
+it.each([
+  ["success", 1, [1]],
+  ["failure", 3, [3]],
+  ["error", 3, []],
+] as const)("in three syncs, runs a readiness probe whose result is %s %i times, and counts %j", async (result, times, counted) => {
+  const clock = new ManualClock();
+  const probe = jest.fn().mockResolvedValue({ result, output: "" });
+  const set = new ProbeSet({
+    clock,
+    logger: silentLogger,
+    random: new SeededRandom(1),
+    podIP: () => "",
+    onChange: () => undefined,
+    onUnhealthy: () => undefined,
+    subject: () => ({ containerID: "c", running: true, startedAtMs: 0, started: true, podEnding: false, passedBefore: false }),
+    probe,
+  });
+  set.addPod("u1", pod({ containers: [container("app", { readinessProbe: {} })] }));
+  for (let sync = 0; sync < 3; sync += 1) {
+    set.poke("u1", true);
+    clock.advance(0);
+    await settle();
+  }
+  expect(probe).toHaveBeenCalledTimes(times);
+  expect(set.counts.metrics()[0]?.samples).toMatchObject(counted.map((value) => ({ value })));
+  set.close();
+});

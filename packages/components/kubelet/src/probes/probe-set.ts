@@ -4,7 +4,7 @@
 // Q1. One probe of a container runs at a time; a slow one delays its next, not others.
 // Q2. `onChange` is called after the new verdict can be read, also when a tick first finds that its container has exited.
 // Q3. A probe runs only at its period, counted from the pod's first sync: an initial delay lasts until the next tick. Only a readiness
-//     probe ticks as soon as its container has started, and counts from then.
+//     probe ticks as soon as its container has started and at each sync while it is unready, and counts from then.
 // Source: pkg/kubelet/prober/worker.go, UpdatePodStatus in prober_manager.go.
 
 import type { Clock, Logger, Random, Timer } from "@lenj/base";
@@ -91,14 +91,16 @@ export class ProbeSet implements PodProbes {
     return this.#pods.get(uid)?.get(`${containerName}/${kind}`)?.worker.verdict(containerID) ?? "unknown";
   }
 
-  poke(uid: string): void {
+  poke(uid: string, isNewSync = false): void {
     for (const entry of this.#pods.get(uid)?.values() ?? []) {
       const subject = this.#subject(uid, entry);
       if (subject === undefined) continue;
       // Before the caller reports: a container that passed under the kubelet before this one is ready still.
       if (entry.worker.verdict(subject.containerID) === "unknown") entry.worker.tick(subject, this.options.clock.wallMs());
       // Q3.
-      if (entry.worker.kind !== "readiness" || !subject.running || !subject.started || subject.containerID === entry.triggeredID) continue;
+      if (entry.worker.kind !== "readiness" || !subject.running || !subject.started) continue;
+      const isUnready = entry.worker.verdict(subject.containerID) !== "success";
+      if (subject.containerID === entry.triggeredID && !(isNewSync && isUnready)) continue;
       entry.triggeredID = subject.containerID;
       this.#schedule(uid, entry, 0);
     }

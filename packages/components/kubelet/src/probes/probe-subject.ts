@@ -1,3 +1,4 @@
+import { isReady } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
 import { latestContainer, type PodRuntimeState } from "../cri/core/runtime-state.js";
 import type { ProbeKind, ProbeSubject } from "./core/probe-worker.js";
@@ -28,6 +29,7 @@ export function probeSubject(input: {
     startedAtMs: record.startedAtMs,
     started: container?.startupProbe === undefined || input.probes.verdict(input.uid, name, "startup", record.id) === "success",
     podEnding: input.stage !== "running" || pod.metadata?.deletionTimestamp !== undefined,
-    passedBefore: input.kind === "readiness" ? isSame && status?.ready === true : input.kind === "startup" ? startedBefore : false,
+    passedBefore:
+      input.kind === "readiness" ? isSame && status?.ready === true && isReady(pod) : input.kind === "startup" ? startedBefore : false,
   };
 }

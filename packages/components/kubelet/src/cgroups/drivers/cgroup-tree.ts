@@ -85,9 +85,11 @@ export class CgroupTree implements PodCgroups {
   }
 
   /** G1. `before` is the pod with the resources that its containers still have. The cgroup must fit both. */
-  async ensurePod(pod: corev1.Pod, pidsMax: number | undefined, before: corev1.Pod = pod): Promise<void> {
+  async ensurePod(pod: corev1.Pod, pidsMax: number | undefined, before: corev1.Pod = pod, hasOwnCPUs = false): Promise<void> {
     const path = podCgroup(pod);
-    const settings = fitBoth(podSettings(before, pidsMax), podSettings(pod, pidsMax));
+    const limited = fitBoth(podSettings(before, pidsMax), podSettings(pod, pidsMax));
+    const { cpuQuotaUs: _quota, cpuPeriodUs: _period, ...unthrottled } = limited;
+    const settings = hasOwnCPUs ? unthrottled : limited;
     const made = { path, settings: JSON.stringify(settings) };
     if (this.#made.get(podUID(pod))?.settings === made.settings && existsSync(`${this.hierarchies[0]}${this.#place(path)}`)) return;
     await this.#make(path);

@@ -28,6 +28,8 @@ export interface ContainerConfigInput extends SecurityInput {
   readonly killsWholeOnOOM?: boolean | undefined;
   /** The CPUs that it may run on; absent: all. */
   readonly cpusetCpus?: string | undefined;
+  /** Those CPUs are exclusive. */
+  readonly hasOwnCPUs?: boolean | undefined;
   /** Memory nodes (NUMA); empty: any. */
   readonly cpusetMems?: string | undefined;
 }
@@ -67,7 +69,7 @@ export function containerConfig(input: ContainerConfigInput): Draft<cri.Containe
     stopSignal: Math.max(signalNames.indexOf(container.lifecycle?.stopSignal ?? ""), 0),
     linux: {
       resources: {
-        ...containerResources(pod, container, input.memoryCapacityBytes),
+        ...containerResources(pod, container, input.memoryCapacityBytes, input.hasOwnCPUs),
         cpusetCpus: input.cpusetCpus ?? "",
         cpusetMems: input.cpusetMems ?? "",
         unified: { ...swapSettings(input), ...(input.killsWholeOnOOM === true && { "memory.oom.group": "1" }) },
@@ -81,16 +83,17 @@ function swapSettings({ pod, container, memoryCapacityBytes: memoryBytes, swapBy
   return swapBytes === undefined ? {} : { "memory.swap.max": String(swapLimitBytes(pod, container, { memoryBytes, swapBytes })) };
 }
 
-/** Limits of a container when it is made, and when it is resized. */
+/** Limits of a container when it is made, and when it is resized. Exclusive CPUs are not throttled. */
 export function containerResources(
   pod: corev1.Pod,
   container: corev1.Container,
   memoryCapacityBytes: number,
+  hasOwnCPUs = false,
 ): Draft<cri.LinuxContainerResources> {
   const settings = containerSettings(container, pod);
   return {
     cpuShares: BigInt(settings.cpuShares),
-    cpuQuota: BigInt(settings.cpuQuotaUs ?? 0),
+    cpuQuota: BigInt(hasOwnCPUs ? 0 : (settings.cpuQuotaUs ?? 0)),
     cpuPeriod: BigInt(settings.cpuPeriodUs ?? 0),
     memoryLimitInBytes: BigInt(settings.memoryLimitBytes ?? 0),
     oomScoreAdj: BigInt(oomScoreAdj(pod, container, memoryCapacityBytes)),

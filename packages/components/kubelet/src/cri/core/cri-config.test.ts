@@ -2,7 +2,7 @@ import { Signal, SupplementalGroupsPolicy } from "@lenj/proto/cri";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { UserRange } from "../../pods/core/user-range.js";
 import { container, pod } from "../../testing/pod-fixtures.js";
-import { containerConfig } from "./container-config.js";
+import { containerConfig, containerResources } from "./container-config.js";
 import { namespaceMode, seccompProfileType, signalNames } from "./draft.js";
 import { portMappings, sandboxConfig } from "./sandbox-config.js";
 import { containerSecurity, type ImageUser, type SecurityInput } from "./security-context.js";
@@ -229,4 +229,9 @@ describe("containerConfig", () => {
       "io.kubernetes.container.terminationMessagePolicy": "FallbackToLogsOnError",
     });
   });
+});
+
+it("sets no CPU quota for exclusive CPUs", () => {
+  const app = container("app", { resources: { limits: { cpu: "1" } } });
+  expect([false, true].map((isOwn) => containerResources(pod({}), app, 2 ** 30, isOwn).cpuQuota)).toEqual([100_000n, 0n]);
 });

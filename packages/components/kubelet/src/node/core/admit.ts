@@ -4,6 +4,8 @@ import { lastingContainers } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
 import { wholeUnits } from "../../cgroups/core/amount.js";
 import { podRequests, qosClass, type ResourceAmounts } from "../../cgroups/core/pod-resources.js";
+import { type NodeSwap, swapLimitBytes } from "../../cgroups/core/swap.js";
+import { findPodContainer, podContainers } from "../../pods/core/containers.js";
 import { isCriticalPod, isStaticPod } from "../../pods/core/identity.js";
 import type { ResizeProblem } from "../../pods/core/resize.js";
 import type { PodVerdict } from "../../pods/core/status.js";
@@ -28,6 +30,8 @@ export interface AdmitInput {
   readonly giveMemory?: ((pod: corev1.Pod, others: readonly corev1.Pod[]) => string | undefined) | undefined;
   /** Kernel settings that pods may set here although others can feel them. */
   readonly allowedUnsafeSysctls?: readonly string[];
+  /** Absent: containers do not swap. */
+  readonly swap?: NodeSwap;
   /** The kernel enforces AppArmor profiles. */
   readonly hasAppArmor?: boolean;
   /** The runtime can leave out the groups that an image gives its users. */
@@ -108,6 +112,7 @@ function refusedUnderPressure({ pod, memoryPressure, diskPressure, pidPressure =
 
 /** Why the running pod `before` cannot become `input.pod`; what it gives back is always taken. */
 export function resizeProblem(input: AdmitInput, before: corev1.Pod): ResizeProblem | undefined {
+  if (resizesSwap(input, before)) return { reason: "Infeasible", message: "In-place resize of containers with swap is not supported." };
   const had = podRequests(before);
   const wanted = podRequests(input.pod);
   const managers = [
@@ -124,6 +129,17 @@ export function resizeProblem(input: AdmitInput, before: corev1.Pod): ResizeProb
   }
   const lacking = refusedUnderPressure(input) ?? resourceShortage(input, grown) ?? placementProblem(input);
   return lacking === undefined ? undefined : { reason: "Deferred", message: lacking.message };
+}
+
+/** A container's share of swap follows its memory request, and changes only when it restarts. */
+function resizesSwap({ pod, swap }: AdmitInput, before: corev1.Pod): boolean {
+  const request = ({ resources }: corev1.Container): number => wholeUnits(resources?.requests?.["memory"]);
+  return podContainers(pod).some(({ container }) => {
+    const old = findPodContainer(before, container.name)?.container ?? container;
+    const restarts = old.resizePolicy?.some((one) => one.resourceName === "memory" && one.restartPolicy === "RestartContainer");
+    if (swap === undefined || restarts || request(old) === request(container)) return false;
+    return swapLimitBytes(pod, container, swap) + swapLimitBytes(before, old, swap) > 0;
+  });
 }
 
 interface Shortage {

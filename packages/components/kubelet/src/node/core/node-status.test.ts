@@ -117,3 +117,9 @@ describe("nodeStatus", () => {
     expect(isSameStatus(first, nodeStatus(facts, { ...healthy, diskPressure: true }, first, later))).toBe(false);
   });
 });
+
+it("shows the node's swap, and declares that it serves WebSockets", () => {
+  const swap = { capacity: 2 ** 30 };
+  const status = nodeStatus({ ...facts, system: { ...facts.system, swap } }, healthy, {}, earlier);
+  expect(status).toMatchObject({ nodeInfo: { swap }, declaredFeatures: expect.arrayContaining(["ExtendWebSocketsToKubelet"]) });
+});

@@ -45,6 +45,9 @@ export function containerStatus(role: ContainerRole, container: corev1.Container
   const previous = input.previous.find((candidate) => candidate.name === container.name);
   const latest = records[0];
   const status = latest === undefined ? unseen(container, previous, input) : seen(container, latest, records[1], previous, input);
+  // Its containers prove that the pod was initialized.
+  if (role === "init" && latest === undefined && status.state?.waiting !== undefined && hasAppContainer(input))
+    status.state = { terminated: { ...vanished(forgottenInit), exitCode: 0 } };
   const bytesMax = Math.floor(podMessageBytesMax / podContainers(input.pod).length);
   status.state = withShortMessage(status.state ?? {}, bytesMax);
   status.lastState = withShortMessage(status.lastState ?? {}, bytesMax);
@@ -60,6 +63,14 @@ export function containerStatus(role: ContainerRole, container: corev1.Container
   }
   return status;
 }
+
+const forgottenInit: WaitingReason = {
+  reason: "Completed",
+  message: "Unable to get init container status from container runtime and pod has been initialized, treat it as exited normally",
+};
+
+const hasAppContainer = ({ pod, runtime }: ContainerStatusInput): boolean =>
+  runtime.containers.some(({ name, state }) => state !== "unknown" && pod.spec?.containers.some((own) => own.name === name));
 
 /** The termination messages of a pod's containers share this. Upstream: normalizeStatus in pkg/kubelet/status. */
 const podMessageBytesMax = 12 * 1024;
@@ -138,7 +149,8 @@ function unseen(
     if (previous.lastState !== undefined) status.lastState = previous.lastState;
     return status;
   }
-  if (previous?.state?.running === undefined) {
+  // A known end of the run before is not replaced by an unknown one.
+  if (previous?.state?.running === undefined || previous.lastState?.terminated?.containerID !== undefined) {
     if (previous?.lastState !== undefined) status.lastState = previous.lastState;
     // Its restart is still to come.
     if (previous?.state?.waiting !== undefined && previous.containerID !== undefined) status.containerID = previous.containerID;

@@ -76,7 +76,10 @@ export class PlanDraft {
 
   /** Adds a start, or holds it back (P3). */
   wantStart(role: ContainerRole, container: corev1.Container, because: string): void {
-    const exit = latestExit(this.input.runtime, container.name);
+    const { runtime } = this.input;
+    const latest = latestExit(runtime, container.name);
+    // Upstream removes init containers and sidecars with their sandbox, so their exits in it cause no back-off.
+    const exit = role === "app" || latest?.sandboxID === runtime.sandboxes[0]?.id ? latest : undefined;
     const key = backoffKey(this.input.pod, container);
     const untilMs = exit === undefined ? undefined : this.input.backoff.blockedUntilMs(key, exit.finishedAtMs, this.input.nowMs);
     if (untilMs === undefined) {

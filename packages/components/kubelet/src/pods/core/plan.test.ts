@@ -283,3 +283,11 @@ it("replaces a lost sandbox by the pod's policy, and also during a back-off", ()
   backoff.next(backoffKey(pod({}), wanted), 0, 0);
   expect(plan(pod({}), lost, {}, backoff)).toMatchObject({ createSandbox: { attempt: 1 }, start: [] });
 });
+
+it("does not hold back an init container for its exit in an earlier sandbox", () => {
+  const [first, backoff] = [container("first"), new Backoff()];
+  const wanted = pod({ initContainers: [first] });
+  backoff.next(backoffKey(wanted, first), 2_000, 2_000);
+  const runtime = runtimeState([sandbox({ id: "s1" }), sandbox({ ready: false })], [exited("first", 1)]);
+  expect(started(plan(wanted, runtime, {}, backoff))).toEqual(["init first"]);
+});

@@ -69,3 +69,10 @@ describe("hasDesiredStateChanged()", () => {
     expect(hasDesiredStateChanged(gated("True", "1"), gated("True", "2"))).toBe(false);
   });
 });
+
+it("uses a manifest's UID as its hash, and adds one toleration and nothing else to its spec", () => {
+  const written = pod({ tolerations: [{ operator: "Exists", effect: "NoExecute", tolerationSeconds: 5 }] }, { namespace: "" });
+  const { metadata, spec } = placeStaticPod(written, { nodeName: "n1", hash: "a", nowMs: 0 });
+  expect(metadata).toMatchObject({ namespace: "default", annotations: { [annotations.configHash]: "u1" } });
+  expect(spec).toEqual({ ...written.spec, nodeName: "n1", tolerations: [{ operator: "Exists", effect: "NoExecute" }] });
+});

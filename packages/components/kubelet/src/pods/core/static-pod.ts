@@ -10,17 +10,18 @@ export function placeStaticPod(
   pod: corev1.Pod,
   where: { readonly file?: string; readonly nodeName: string; readonly hash: string; readonly nowMs: number },
 ): corev1.Pod {
-  const { file, nodeName, hash } = where;
+  const { file, nodeName } = where;
+  const uid = pod.metadata?.uid || where.hash;
   const placed: corev1.Pod = {
     ...pod,
     metadata: {
       ...pod.metadata,
       name: `${pod.metadata?.name ?? ""}-${nodeName}`,
-      namespace: pod.metadata?.namespace ?? "default",
-      uid: pod.metadata?.uid ?? hash,
+      namespace: pod.metadata?.namespace || "default",
+      uid,
       annotations: {
         ...pod.metadata?.annotations,
-        [annotations.configHash]: hash,
+        [annotations.configHash]: uid,
         ...(file !== undefined && { "lenj.dev/manifest": file }),
       },
     },
@@ -28,9 +29,10 @@ export function placeStaticPod(
       ...(pod.spec as corev1.PodSpec),
       nodeName,
       // Node problems do not evict them.
-      tolerations: [...(pod.spec?.tolerations ?? []), { operator: "Exists", effect: "NoExecute" }],
-      // A static pod cannot use an account: its token would need the mirror.
-      automountServiceAccountToken: false,
+      tolerations: [
+        ...(pod.spec?.tolerations ?? []).filter(({ key, effect }) => key || effect !== "NoExecute"),
+        { operator: "Exists", effect: "NoExecute" },
+      ],
     },
   };
   return withSource(placed, "file", where.nowMs);

@@ -346,3 +346,20 @@ it("dates a pending resize from the last change of its reason", () => {
   const time = "1970-01-01T00:00:20Z";
   expect(condition(later, "PodResizePending")).toMatchObject({ lastProbeTime: time, lastTransitionTime: time });
 });
+
+it("keeps a terminal phase that somebody else wrote, while the containers still run", () => {
+  const failed: corev1.Pod = { ...pod({}), status: { phase: "Failed", reason: "Lost" } };
+  const status = statusOf(failed, up(record("app")), { previous: { phase: "Running" }, stage: "stopping" });
+  expect(status).toMatchObject({ phase: "Failed", reason: "Lost", containerStatuses: [{ state: { running: {} } }] });
+});
+
+it("takes an init container that nobody remembers as completed, if a container exists", () => {
+  const status = statusOf(pod({ initContainers: [container("first")] }), up(record("app")));
+  expect(status).toMatchObject({ phase: "Running", initContainerStatuses: [{ state: { terminated: { exitCode: 0 } } }] });
+});
+
+it("keeps the known last state of a container that vanishes", () => {
+  const previous = statusOf(pod({}), up(record("app", { id: "app-1", restartCount: 1 }), exited("app", 3)));
+  const [status] = statusOf(pod({}), up(), { previous }).containerStatuses ?? [];
+  expect(status).toMatchObject({ restartCount: 1, state: { waiting: {} }, lastState: { terminated: { exitCode: 3 } } });
+});

@@ -1,10 +1,11 @@
 // Pod status: (pod, runtime state, probe findings) → the status the api-server is told. Pure.
 //
-// T1. A pod that reached Succeeded or Failed stays there.
+// T1. A pod that reached Succeeded or Failed stays there, whoever wrote that phase.
 // T2. lastTransitionTime of a condition moves only with its status.
 // Source: generateAPIPodStatus in kubelet_pods.go.
 
 import { formatTime } from "@lenj/apimachinery";
+import { defined } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { CgroupSettings } from "../../cgroups/core/cgroup.js";
 import { qosClass } from "../../cgroups/core/pod-resources.js";
@@ -54,7 +55,9 @@ export interface PodStatusInput {
 }
 
 export function podStatus(input: PodStatusInput): corev1.PodStatus {
-  const { pod, previous, allocated = pod, cgroup } = input;
+  const { pod, allocated = pod, cgroup } = input;
+  const { phase: told, reason, message } = pod.status ?? {};
+  const previous = isTerminalPhase(told) ? { ...input.previous, ...defined({ phase: told, reason, message }) } : input.previous;
   const inits = allocated.spec?.initContainers ?? [];
   const defaultWaiting = { reason: inits.length > 0 ? "PodInitializing" : "ContainerCreating", message: "" };
   const base = {
@@ -90,8 +93,11 @@ export function podStatus(input: PodStatusInput): corev1.PodStatus {
   const ownPhase =
     input.verdict === undefined || (natural === "Succeeded" && input.verdict.reason !== "DeadlineExceeded") ? natural : "Failed";
   const computed = terminalBefore ? (previous.phase as PodPhase) : ownPhase;
-  const phase = reportedPhase(input, computed);
-  const reached = isStopped || terminalBefore ? reachedContainers(pod, input.statusAtStop ?? previous, initStatuses) : undefined;
+  const phase = terminalBefore ? computed : reportedPhase(input, computed);
+  const reached =
+    isStopped || (terminalBefore && !isAnyRunning(input.runtime))
+      ? reachedContainers(pod, input.statusAtStop ?? previous, initStatuses)
+      : undefined;
   const final = (status: corev1.ContainerStatus): corev1.ContainerStatus => (reached?.has(status.name) ? asTerminated(status) : status);
   const now = formatTime(input.nowMs);
   const sandbox = input.runtime.sandboxes[0];
@@ -155,7 +161,7 @@ function reachedContainers({ spec }: corev1.Pod, before: corev1.PodStatus, initS
 
 // A pod is not done before all its containers are, sidecars too, and one that stopped is done whatever it had reached.
 function reportedPhase(input: PodStatusInput, phase: PodPhase): PodPhase {
-  if (input.stage !== "stopped" && isTerminalPhase(phase) && !isTerminalPhase(input.previous.phase) && isAnyRunning(input.runtime))
+  if (input.stage !== "stopped" && isTerminalPhase(phase) && isAnyRunning(input.runtime))
     return input.previous.phase === "Pending" ? "Pending" : "Running";
   if (input.stage === "stopped" && !isTerminalPhase(phase)) return "Failed";
   return phase;

@@ -72,6 +72,8 @@ export class StaticPods implements StaticPodSource {
         // Large, and of use only to nodes with static pods.
         const { readStaticPod } = await import("./manifest-reader.js");
         const pod = await readStaticPod(file, this.options.nodeName);
+        // Of files that name the same pod, such as an editor's backup, the last one counts.
+        for (const [uid, other] of found) if (podKey(other) === podKey(pod)) found.delete(uid);
         found.set(podUID(pod), pod);
         this.#refused.delete(file);
       } catch (error) {
@@ -108,7 +110,7 @@ export class StaticPods implements StaticPodSource {
     if (!status.isDirectory()) return [path];
     const entries = await readdir(path, { withFileTypes: true });
     return entries
-      .filter((entry) => !entry.isDirectory() && !entry.name.startsWith(".") && !entry.name.endsWith("~"))
+      .filter((entry) => !entry.isDirectory() && !entry.name.startsWith("."))
       .map((entry) => join(path, entry.name))
       .sort();
   }

@@ -14,3 +14,8 @@ it("drops the default headers that are set to nothing", () => {
   const empty = ["accept", "user-agent"].map((name) => ({ name, value: "" }));
   expect(requestHeaders(empty, "probe")).toEqual([["Connection", "close"]]);
 });
+
+it("announces no body, and one end of the connection", () => {
+  const given = Object.entries({ "content-length": "5", connection: "close" }).map(([name, value]) => ({ name, value }));
+  expect(requestHeaders(given, "probe").map(([name]) => name)).toEqual(["User-Agent", "Accept", "Connection"]);
+});

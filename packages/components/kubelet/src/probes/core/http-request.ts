@@ -19,6 +19,8 @@ export function requestTarget(text: string): string {
   return target.startsWith("/") ? target : `/${target}`;
 }
 
+const close: Header = ["Connection", "close"];
+
 /** Without Host, unless the action sets it. Repeated headers stay apart, and names have their canonical case. */
 export function requestHeaders(given: readonly corev1.HTTPHeader[], userAgent: string): Header[] {
   const headers = given.map(
@@ -29,9 +31,9 @@ export function requestHeaders(given: readonly corev1.HTTPHeader[], userAgent: s
     ["Host", first("Host") ?? ""],
     ["User-Agent", first("User-Agent") ?? userAgent],
   ];
-  const dropped = ["Host", "User-Agent", ...(first("Accept") === "" ? ["Accept"] : [])];
+  const dropped = ["Host", "User-Agent", "Content-Length", "Transfer-Encoding", "Trailer", ...(first("Accept") === "" ? ["Accept"] : [])];
   const others = headers.filter(([name]) => !dropped.includes(name));
   if (first("Accept") === undefined) others.push(["Accept", "*/*"]);
   others.sort(([left], [right]) => compareStrings(left, right));
-  return [...single.filter(([, value]) => value !== ""), ...others, ["Connection", "close"]];
+  return [...single.filter(([, value]) => value !== ""), ...others, ...(/\bclose\b/i.test(first("Connection") ?? "") ? [] : [close])];
 }

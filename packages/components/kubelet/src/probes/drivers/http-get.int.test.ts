@@ -1,7 +1,10 @@
 // HTTP probes against a real server, by the rules of upstream's http prober.
+import { execFileSync } from "node:child_process";
 import { createServer, type Server } from "node:http";
-import type { AddressInfo } from "node:net";
+import { createSecureServer } from "node:http2";
+import { type AddressInfo, createServer as createTCPServer } from "node:net";
 import { Server as GRPCServer, ServerCredentials, type sendUnaryData } from "@grpc/grpc-js";
+import { describeNeeding } from "@lenj/base/testing";
 import { healthpb } from "@lenj/proto/etcd";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { CRIClient } from "../../cri/drivers/cri-client.js";
@@ -27,6 +30,11 @@ describe("HTTP probes", () => {
       else if (request.url === "/to-broken") redirect("broken");
       else if (request.url === "/elsewhere") redirect("http://lenj.invalid/");
       else if (request.url === "/cut") response.writeHead(200, { "content-length": 9 }).write("part", () => response.destroy());
+      else if (request.url === "/to-referer") redirect("/referer");
+      else if (request.url === "/referer") response.end(request.headers.referer);
+      else if (request.url === "/large") response.writeHead(200, { policy: "x".repeat(40_000) }).end();
+      else if (request.url === "/reset") request.socket.resetAndDestroy();
+      else if (request.url === "/other") request.socket.end("-ERR unknown command\r\n");
       else if (request.url === "/circle") redirect("/circle");
       // Never ends: what a log or an event stream does.
       else if (request.url === "/stream") response.write("x".repeat(bodyBytesMax + 1));
@@ -47,6 +55,10 @@ describe("HTTP probes", () => {
     ["/ok", { result: "success", output: "agent kube-probe/1.36" }],
     ["/to-ok", { result: "success", output: "agent kube-probe/1.36" }],
     ["/to-broken", { result: "failure", output: "HTTP probe failed with statuscode: 500" }],
+    ["/to-referer", { result: "success", output: expect.stringMatching(/^http:.*\/to-referer$/) }],
+    ["/large", { result: "success", output: "" }],
+    ["/reset", { result: "failure", output: expect.stringMatching(/read tcp [\d.:]+->[\d.:]+ read: connection reset by peer$/) }],
+    ["/other", { result: "failure", output: expect.stringContaining('malformed HTTP status code "unknown"') }],
     ["/cut", { result: "error", output: "unexpected EOF", state: "failure" }],
     ["/elsewhere", { result: "warning", output: "Probe terminated redirects, Response body: moved" }],
   ])("%s", async (path, outcome) => expect(await probe(path)).toEqual(outcome));
@@ -108,7 +120,7 @@ describe("HTTP probes", () => {
     const grpcServer = new GRPCServer();
     grpcServer.addService(healthpb.HealthService, {
       check: ({ request }: { request: healthpb.HealthCheckRequest }, answer: sendUnaryData<healthpb.HealthCheckResponse>) =>
-        answer(null, { status: request.service === "shop" ? servingStatus.SERVING : servingStatus.NOT_SERVING }),
+        answer(null, { status: request.service.startsWith("shop") ? servingStatus.SERVING : servingStatus.NOT_SERVING }),
       watch: () => undefined,
     });
     const grpcPort = await new Promise<number>((resolve, reject) =>
@@ -118,6 +130,7 @@ describe("HTTP probes", () => {
       runProbe(hostNetwork, undefined as unknown as CRIClient, { grpc: { port: grpcPort, service } }, target, 10_000);
     try {
       expect(await ask("shop")).toEqual({ result: "success", output: "service healthy" });
+      expect((await ask("shop".repeat(50))).result).toBe("success");
       expect(await ask("till")).toEqual({ result: "failure", output: 'service unhealthy (responded with "NOT_SERVING")' });
     } finally {
       grpcServer.forceShutdown();
@@ -125,6 +138,34 @@ describe("HTTP probes", () => {
     expect((await hostNetwork.probeGRPC("127.0.0.1", grpcPort, "", 100)).output).toBe(
       `timeout: failed to connect service "127.0.0.1:${grpcPort}" within 100ms: context deadline exceeded`,
     );
+  });
+
+  it.each(["http://127.0.0.1", "127.0.0.1:80"])("has no result for the host %s", async (host) =>
+    expect((await runProbe(hostNetwork, undefined as never, { httpGet: { host, port } }, target, 10_000)).result).toBe("error"),
+  );
+
+  describeNeeding(["openssl"], "over TLS", () => {
+    it("speaks HTTP/2 where it is offered", async () => {
+      const pem = execFileSync("openssl", "req -x509 -newkey ed25519 -nodes -subj /CN=pod -keyout -".split(" "), { stdio: "pipe" });
+      const secure = createSecureServer(
+        { key: pem, cert: pem },
+        (request, response) => void response.end(`${request.httpVersion} ${request.url}`),
+      );
+      await new Promise<void>((resolve) => secure.listen(0, "127.0.0.1", resolve));
+      const httpGet = { scheme: "HTTPS", port: (secure.address() as AddressInfo).port, path: "/ok" } as const;
+      const outcome = await runProbe(hostNetwork, undefined as never, { httpGet }, target, 10_000);
+      await new Promise((resolve) => secure.close(resolve));
+      expect(outcome).toEqual({ result: "success", output: "2.0 /ok" });
+    });
+  });
+
+  it("sends a query as UTF-8", async () => {
+    const echo = createTCPServer((socket) => socket.once("data", (head) => socket.end(`HTTP/1.0 200 OK\r\n\r\n${head}`)));
+    await new Promise<void>((resolve) => echo.listen(0, "127.0.0.1", resolve));
+    const httpGet = { port: (echo.address() as AddressInfo).port, path: "/?✓" };
+    const { output } = await runProbe(hostNetwork, undefined as never, { httpGet }, target, 10_000);
+    await new Promise((resolve) => echo.close(resolve));
+    expect(output).toContain("GET /?✓ HTTP/1.1");
   });
 
   it("gives up on a circle", async () => {

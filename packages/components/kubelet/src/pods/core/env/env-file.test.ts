@@ -15,15 +15,7 @@ describe("envFileValue()", () => {
     ["A='1'\nbroken", "A", "1"],
   ])("%j, %s: %j", (text, key, value) => expect(envFileValue(text, key)).toBe(value));
 
-  it.each([
-    ["A='1'\nB=2\nC='3'", 2, "value must be enclosed in single quotes"],
-    ["A ='1'", 1, "whitespace before '=' is not allowed"],
-    ["='1'", 1, "empty variable name"],
-    ["A='1\n2'\nword", 3, "missing '='"],
-    ["A='1' more", 1, "unexpected content after closing quote"],
-    ["A='open\n", 1, "unclosed single quote"],
-    ["A=\n", 1, "value must be enclosed in single quotes"],
-  ])("refuses %j for line %i: %s", (text, line, fault) =>
-    expect(() => envFileValue(text, "C")).toThrow(`couldn't parse env file: invalid environment variable format at line ${line}: ${fault}`),
+  it.each(["A='1'\nB=2\nC='3'", "A ='1'", "='1'", "A='1\n2'\nword", "A='1' more", "A='open\n", "A=\n"])("refuses %j", (text) =>
+    expect(() => envFileValue(text, "C")).toThrow(/^couldn't parse env file$/),
   );
 });

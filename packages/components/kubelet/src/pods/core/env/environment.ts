@@ -109,7 +109,7 @@ function valueFrom(from: corev1.EnvVarSource, container: corev1.Container, sourc
   if (from.fileKeyRef !== undefined) {
     const { volumeName, path, key, optional } = from.fileKeyRef;
     const text = sources.file?.(volumeName, path);
-    if (text === undefined) throw new KubeletCoreError("CONFIG", `couldn't parse env file: no file ${path} in volume ${volumeName}`);
+    if (text === undefined) throw new KubeletCoreError("CONFIG", "couldn't parse env file");
     const value = envFileValue(text, key);
     if (value === undefined && optional !== true)
       throw new KubeletCoreError("CONFIG", `environment variable key ${JSON.stringify(key)} not found in file ${JSON.stringify(path)}`);
