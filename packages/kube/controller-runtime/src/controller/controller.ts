@@ -92,7 +92,7 @@ export function defineController<Observed extends { readonly object: KubeObject 
       );
     plan.events?.forEach(record);
     const written: KubeObject[] = [];
-    const { failure, isNamespaceTerminating } = await executeActions(
+    const { failures, isNamespaceTerminating } = await executeActions(
       plan.actions ?? [],
       {
         client: ports.client,
@@ -108,12 +108,13 @@ export function defineController<Observed extends { readonly object: KubeObject 
       },
       signal,
     );
+    const [failure] = failures;
     if (isNamespaceTerminating) {
       const status = definition.writesStatusWhileTerminating === true ? plan.status?.(failure, written) : undefined;
       if (status !== undefined) await writeStatus(key, object, { status, annotations: {} }, { signal, causes });
       return undefined;
     }
-    if (failure !== undefined) plan.failureEvents?.(failure).forEach(record);
+    if (failure !== undefined) plan.failureEvents?.(failures).forEach(record);
     const status = plan.status?.(failure, written);
     const outcome = formatOutcome({ plan, failure, statusBefore: (object as { status?: unknown }).status, status });
     if (outcome !== undefined) logger.info("Decided", { kind: definition.kind, object: key, outcome });
@@ -147,7 +148,11 @@ export function defineController<Observed extends { readonly object: KubeObject 
       horizon.onWritten(key, definition.resource, written);
     } catch (error) {
       // The object was deleted in the meantime.
-      if (!isNotFound(error)) throw error;
+      if (isNotFound(error)) return;
+      const reason = definition.statusFailureReason;
+      if (reason !== undefined && !signal.aborted)
+        recorder.event(referenceTo(object, definition), "Warning", reason, (error as Error).message);
+      throw error;
     }
   }
 

@@ -87,6 +87,8 @@ export interface ControllerDefinition<Observed extends { readonly object: KubeOb
   readonly keepsCauses?: boolean;
   /** Write the status also if a terminating namespace refuses a create. Needed where finalizers wait for the status. Default: false. */
   readonly writesStatusWhileTerminating?: boolean;
+  /** The reason of a Warning event that reports a failed status update. Default: no event. */
+  readonly statusFailureReason?: string;
   /** Every cache that `observe` reads. No reconcile starts before all of them have synced. */
   readonly watches: readonly Watch[];
   /**

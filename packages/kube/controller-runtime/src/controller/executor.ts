@@ -36,18 +36,20 @@ export interface ExecutionPorts {
 }
 
 export interface Execution {
-  readonly failure: ActionFailure | undefined;
-  /** The failure is only that. */
+  readonly failures: readonly ActionFailure[];
+  /** The first failure is only that. */
   readonly isNamespaceTerminating: boolean;
 }
 
 export async function executeActions(actions: readonly Action[], ports: ExecutionPorts, signal: AbortSignal): Promise<Execution> {
   // Concurrent requests all listen on this signal, which is not a leak.
   if (actions.length > 1) allowListeners(signal, 2 * actions.length);
-  let failure: ActionFailure | undefined;
+  const failures: ActionFailure[] = [];
+  const runs = new Map<Action, Promise<void>>();
   let isStopped = false;
   const versions = new Map<string | undefined, string | undefined>();
   const run = async (action: Action): Promise<void> => {
+    if (action.needs !== undefined) await Promise.all(action.needs.map((other) => runs.get(other)));
     try {
       const uid = updatedUID(action);
       const { object } = action;
@@ -58,17 +60,23 @@ export async function executeActions(actions: readonly Action[], ports: Executio
       if (uid !== undefined) versions.set(uid, written?.metadata?.resourceVersion);
     } catch (error) {
       if (action.onFailure === "ignore") return;
-      failure ??= { action, error: error as Error };
+      failures.push({ action, error: error as Error });
       isStopped ||= action.onFailure !== "continue";
       throw error;
     }
   };
+  const start = (action: Action): Promise<void> => {
+    const running = run(action);
+    runs.set(action, running);
+    return running;
+  };
   for (const group of groupsOf(actions)) {
-    if (group[0]?.verb === "create") await slowStartBatch(group.length, (ordinal) => run(group[ordinal] as Action));
-    else await Promise.allSettled(group.map(run));
+    if (group[0]?.verb === "create" && group[0].batch === undefined)
+      await slowStartBatch(group.length, (ordinal) => start(group[ordinal] as Action));
+    else await Promise.allSettled(group.map(start));
     if (isStopped) break;
   }
-  return { failure, isNamespaceTerminating: failure !== undefined && isNamespaceTerminating(failure.error) };
+  return { failures, isNamespaceTerminating: isNamespaceTerminating(failures[0]?.error) };
 }
 
 /** There was no response, or a server error. */
@@ -82,7 +90,8 @@ function groupsOf(actions: readonly Action[]): Action[][] {
     const last = groups.at(-1);
     const isSameKind = last?.[0]?.verb === action.verb && qualifiedResource(last[0].resource) === qualifiedResource(action.resource);
     const uid = updatedUID(action);
-    if (isSameKind && (uid === undefined || !last.some((other) => updatedUID(other) === uid))) last.push(action);
+    const isTogether = last?.[0]?.batch === action.batch && (isSameKind || action.batch !== undefined);
+    if (last !== undefined && isTogether && (uid === undefined || !last.some((other) => updatedUID(other) === uid))) last.push(action);
     else groups.push([action]);
   }
   return groups;

@@ -21,6 +21,10 @@ interface ActionBase {
    * reconcile. "ignore" only records the report's event. Default: "stop".
    */
   readonly onFailure?: "stop" | "continue" | "ignore";
+  /** Adjacent actions with the same number run concurrently, whatever their verbs and resources. All of them are attempted. */
+  readonly batch?: number;
+  /** Earlier actions of the plan. This one waits for them, and is skipped if one fails. */
+  readonly needs?: readonly Action[];
 }
 
 /** One write to the api-server. Updating, patching or deleting an object that no longer exists counts as success. */
@@ -82,8 +86,8 @@ export interface Plan {
   readonly annotations?: Readonly<Record<string, string>>;
   /** Recorded before the actions run, whatever their result. */
   readonly events?: readonly PlannedEvent[];
-  /** Recorded if an action fails, after the event of its own report. */
-  readonly failureEvents?: (failure: ActionFailure) => readonly PlannedEvent[];
+  /** Recorded if actions fail, after the events of their own reports. */
+  readonly failureEvents?: (failures: readonly ActionFailure[]) => readonly PlannedEvent[];
   /** Recorded only after all actions and the status update have succeeded. */
   readonly outcomeEvents?: readonly PlannedEvent[];
   /**

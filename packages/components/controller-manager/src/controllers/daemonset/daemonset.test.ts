@@ -352,6 +352,34 @@ describe("a DaemonSet's update", () => {
     expect(actions.filter(({ verb }) => verb === "delete").map(({ object }) => object.metadata?.name)).toEqual(["gone"]);
   });
 
+  it.each([
+    [{ maxUnavailable: "10%" }, 0],
+    [{ maxUnavailable: 0, maxSurge: "10%" }, 0],
+    [{ maxUnavailable: 1 }, 1],
+  ])("with %j deletes %i working pods if no node takes a new one", (rollingUpdate, count) => {
+    const nodes = [{ name: "a", fit: { shouldRun: false, mayStay: true }, pods: [podOn("a", "True")] }];
+    const rules = { isUpdated: () => false, minReadySeconds: 0, nowMs: 0 };
+    expect(planUpdate(daemonSet({}, { updateStrategy: { rollingUpdate } }), nodes, rules).surplus).toHaveLength(count);
+  });
+
+  it("keeps its history while its pods are refused", async () => {
+    const { client, pass, close } = await startTestCluster({ controllers: [createDaemonSetController] });
+    let isRefusing = true;
+    client.onCall = ({ verb, resource }) => {
+      if (isRefusing && verb === "create" && resource === "pods") throw new ApiError({ code: 403, reason: "Forbidden", message: "denied" });
+    };
+    await client.create(resources.nodes, node("a"));
+    await client.create(resources.daemonSets, daemonSet({}, { revisionHistoryLimit: 0 }));
+    await pass(1_000);
+    await client.patch(resources.daemonSets, key, { type: "merge", body: { spec: { template: { spec: { hostname: "other" } } } } });
+    await pass(1_000);
+    expect(client.objects(resources.controllerRevisions)).toHaveLength(2);
+    isRefusing = false;
+    await pass(60_000);
+    expect(client.objects(resources.controllerRevisions)).toHaveLength(1);
+    await close();
+  });
+
   it("labels revisions by their names, and gives all pods to the newest of equal ones", () => {
     const revisions = [1, 2].map((revision) => ({
       metadata: { name: `r${revision}` },

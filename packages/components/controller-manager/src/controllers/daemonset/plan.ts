@@ -71,8 +71,9 @@ export function planDaemonSet(observed: ObservedDaemonSet): Plan {
   const waits = [...steps.map(({ waitMs }) => waitMs), nextAvailableInMs(pods, rules.minReadySeconds, nowMs)].filter(
     (ms) => ms !== undefined,
   );
+  const needs = [...managing, ...updating];
   return {
-    actions: [...revisions.actions, ...managing, ...updating, ...revisions.forget],
+    actions: [...revisions.actions, ...needs, ...revisions.forget.map((action) => ({ ...action, needs }))],
     events: steps.flatMap(({ events }) => events),
     status: (failure) =>
       failure !== undefined && revisions.actions.includes(failure.action)

@@ -33,7 +33,8 @@ export function planUpdate(set: appsv1.DaemonSet, all: readonly NodeState[], rul
   const maxSurge = surgeOf(set, wanted);
   if (maxSurge > 0) return planSurge(nodes, rules, { maxSurge, wanted });
   const { maxUnavailable } = set.spec?.updateStrategy?.rollingUpdate ?? {};
-  return planReplacement(nodes, rules, Math.max(1, resolveIntOrPercent(maxUnavailable, { total: wanted, roundUp: true, fallback: 1 })));
+  const allowed = resolveIntOrPercent(maxUnavailable, { total: wanted, roundUp: true, fallback: 1 });
+  return planReplacement(nodes, rules, allowed || Math.min(1, wanted));
 }
 
 function planReplacement(nodes: readonly NodeState[], rules: UpdateRules, maxUnavailable: number): UpdateStep {

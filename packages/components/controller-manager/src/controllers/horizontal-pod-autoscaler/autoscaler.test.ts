@@ -1,11 +1,20 @@
-import { type ApiClient, type GroupVersionResource, type KubeObject, type ListOptions, type ListResult, resources } from "@lenj/client";
+import {
+  type ApiClient,
+  ApiError,
+  type GroupVersionResource,
+  type KubeObject,
+  type ListOptions,
+  type ListResult,
+  resources,
+} from "@lenj/client";
 import { FaultyClient } from "@lenj/client/testing";
 import type { appsv1, autoscalingv1, autoscalingv2, corev1 } from "@lenj/proto/k8s";
 import { startTestCluster } from "../../testing/test-cluster.js";
 import type { History } from "./behavior.js";
 import { createHorizontalPodAutoscaler } from "./controller.js";
+import { AutoscalerMemory } from "./memory.js";
 import type { Reading } from "./metrics.js";
-import { type ObservedAutoscaler, planAutoscaler } from "./plan.js";
+import { needsMetrics, type ObservedAutoscaler, planAutoscaler } from "./plan.js";
 import type { Sample } from "./usage.js";
 
 const nowMs = Date.parse("2026-01-01T12:00:00Z");
@@ -84,6 +93,32 @@ describe("planAutoscaler()", () => {
       desiredReplicas: 2,
       currentMetrics: [{ type: "Resource", resource: { name: "cpu", current: { averageUtilization: 52, averageValue: "52m" } } }],
     });
+  });
+
+  it("counts an init container where the pod has no request of its own for the resource", () => {
+    const initContainers = [{ name: "init", resources: { requests: { cpu: "500m" } } }];
+    const pods = [pod("a")].map((one) => ({ ...one, spec: { ...one.spec, initContainers, resources: { requests: { memory: "1Gi" } } } }));
+    const { status } = outcome(observed({ pods: pods as corev1.Pod[], readings: [samples({ a: 50 })] }));
+    expect(status.currentMetrics?.[0]?.resource?.current.averageUtilization).toBe(10);
+  });
+
+  it.each([
+    [1.5, "1m"],
+    [-1.5, "-1m"],
+  ])("rounds an average of %d thousandths to %s", (mean, text) => {
+    const metrics = [{ type: "Pods", pods: { metric: { name: "lag" }, target: { type: "AverageValue", averageValue: "1" } } }] as const;
+    const { status } = outcome(observed({ spec: { metrics: [...metrics] }, readings: [samples({ a: 2 * mean, b: 0 })] }));
+    expect(status.currentMetrics?.[0]?.pods?.current.averageValue).toBe(text);
+  });
+
+  it("removes ScaledToZero when it rescales without HPAScaleToZero", () => {
+    const of = observed({ readings: [samples({ a: 90, b: 90 })] });
+    const status = { desiredReplicas: 0, conditions: [{ type: "ScaledToZero", status: "True" }] };
+    expect(outcome({ ...of, object: { ...of.object, status } as typeof of.object }).conditions.join()).not.toContain("ScaledToZero");
+  });
+
+  it("needs no metrics for a target that is switched off or out of bounds", () => {
+    expect([0, 1, 10, 11].map((current) => needsMetrics(observed({}), current))).toEqual([false, true, true, false]);
   });
 
   it("adds pods for work above the target, and says so", () => {
@@ -404,4 +439,23 @@ describe("horizontal pod autoscaler", () => {
     expect([await replicasAfter(60_000), await replicasAfter(300_000)]).toEqual([4, 1]);
     await close();
   });
+});
+
+it("AM2 keeps the history of a name when its autoscaler is replaced", () => {
+  const memory = new AutoscalerMemory();
+  memory.of("default/web", 4, nowMs);
+  memory.forgetSelector("first");
+  expect(memory.of("default/web", 1, nowMs).recommendations).toEqual([{ replicas: 4, atMs: nowMs }]);
+});
+
+it("reports a status update that fails", async () => {
+  const { client, pass, close } = await startTestCluster({ controllers: [createHorizontalPodAutoscaler] });
+  client.onCall = ({ subresource }) => {
+    if (subresource === "status") throw new ApiError({ code: 403, reason: "Forbidden", message: "denied" });
+  };
+  const spec = { scaleTargetRef: { apiVersion: "apps/v1", kind: "Deployment", name: "web" }, maxReplicas: 5 };
+  await client.create(resources.horizontalPodAutoscalers, { metadata: { namespace: "default", name: "web" }, spec } as KubeObject);
+  await pass(16_000);
+  expect(client.objects(resources.events)).toContainEqual(expect.objectContaining({ reason: "FailedUpdateStatus", message: "denied" }));
+  await close();
 });

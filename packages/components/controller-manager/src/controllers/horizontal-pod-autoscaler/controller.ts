@@ -81,6 +81,7 @@ export function createHorizontalPodAutoscaler(context: ControllerContext): Contr
     component: "horizontal-pod-autoscaler",
     resource: resources.horizontalPodAutoscalers,
     workers: config.concurrentHorizontalPodAutoscalerSyncs,
+    statusFailureReason: "FailedUpdateStatus",
     retryDelay: { baseMs: settings.syncPeriodMs, maxMs: settings.syncPeriodMs },
     watches: [
       // Without the gate HPAGeneration, an autoscaler has no generation, and a change waits for the next period.

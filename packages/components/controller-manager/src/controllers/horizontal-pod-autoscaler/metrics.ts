@@ -162,7 +162,7 @@ function averageMeasure(target: number): Measure {
 }
 
 function averageOf(values: ReadonlyMap<string, number>): number {
-  return Math.floor(sumOf(values.values()) / values.size);
+  return Math.trunc(sumOf(values.values()) / values.size);
 }
 
 function sumOf(values: Iterable<number>): number {

@@ -61,11 +61,12 @@ interface Choice {
 export function planAutoscaler(observed: ObservedAutoscaler): AutoscalerPlan {
   const { object, target, settings, nowMs } = observed;
   const again = { requeueAfterMs: settings.syncPeriodMs };
-  const statusWith = (conditions: readonly Condition[], next: Partial<Status> = {}): Status => ({
+  const known = object.status?.conditions ?? [];
+  const statusWith = (conditions: readonly Condition[], next: Partial<Status> = {}, kept = known): Status => ({
     ...object.status,
     desiredReplicas: object.status?.desiredReplicas ?? 0,
     ...next,
-    conditions: mergeConditions(object.status?.conditions ?? [], conditions, nowMs),
+    conditions: mergeConditions(kept, conditions, nowMs),
   });
   if ("error" in target) {
     const message = `the HPA controller was unable to get the target's current scale: ${target.error}`;
@@ -95,11 +96,17 @@ export function planAutoscaler(observed: ObservedAutoscaler): AutoscalerPlan {
         return statusWith([able, ...choice.conditions, unable], common);
       }
       const done = ableToScale("SucceededRescale", `the HPA controller was able to update the target scale to ${choice.replicas}`);
-      return statusWith([able, ...choice.conditions, ...(change === 0 ? [] : [done, ...scaledToZero(observed, choice.replicas)])], {
-        ...common,
-        ...(choice.isUndecided !== true && { desiredReplicas: choice.replicas }),
-        ...(change !== 0 && { lastScaleTime: formatTime(nowMs) }),
-      });
+      const forgetsZero = (change !== 0 || current === 0) && !isGateOn("HPAScaleToZero", settings.emulation);
+      const kept = known.filter(({ type }) => !forgetsZero || type !== "ScaledToZero");
+      return statusWith(
+        [able, ...choice.conditions, ...(change === 0 ? [] : [done, ...scaledToZero(observed, choice.replicas)])],
+        {
+          ...common,
+          ...(choice.isUndecided !== true && { desiredReplicas: choice.replicas }),
+          ...(change !== 0 && { lastScaleTime: formatTime(nowMs) }),
+        },
+        kept,
+      );
     },
   };
 }

@@ -132,8 +132,7 @@ export function requestsOf(
       const name = pod.metadata?.name ?? "";
       const whole = pod.spec?.resources?.requests;
       if (container === undefined && whole !== undefined && Object.keys(whole).length > 0) {
-        const own = lastingContainers(pod).flatMap(({ resources }) => milli(resources?.requests?.[resource]) ?? []);
-        const request = milli(whole[resource]) ?? (own.length === 0 ? undefined : own.reduce((sum, part) => sum + part));
+        const request = milli(whole[resource]) ?? peakOf(pod, ({ resources }) => milli(resources?.requests?.[resource]));
         if (request === undefined) throw new Error(`missing pod-level request for ${resource} in Pod ${name}`);
         return [name, request + (milli(pod.spec?.overhead?.[resource]) ?? 0)];
       }
@@ -149,4 +148,17 @@ export function requestsOf(
       return [name, sum];
     }),
   );
+}
+
+/** The most that containers request at one time: an init container runs beside the sidecars before it. Undefined: none has a request. */
+function peakOf(pod: corev1.Pod, requestOf: (container: corev1.Container) => number | undefined): number | undefined {
+  const inits = pod.spec?.initContainers ?? [];
+  const starts = inits.map((init, position) => [
+    init,
+    ...inits.slice(0, position).filter(({ restartPolicy }) => restartPolicy === "Always"),
+  ]);
+  const sums = [lastingContainers(pod), ...starts]
+    .map((containers) => containers.flatMap((container) => requestOf(container) ?? []))
+    .flatMap((parts) => (parts.length === 0 ? [] : parts.reduce((sum, part) => sum + part)));
+  return sums.length === 0 ? undefined : Math.max(...sums);
 }

@@ -5,6 +5,7 @@
 // SS3. A pod that ended is deleted, whatever its exit code; the next look makes it anew.
 // SS4. Without `rollingUpdate`, `status.currentReplicas` is the partition: a pod that an update has not reached comes back unchanged.
 // SS5. Each pod is created right after its own claims, so a claim that is refused holds up no pod with a lower number.
+// SS6. Parallel sets work in batches of 1, 2, 4 and so on, counted by ordinal, and stop after a batch with a failure.
 // Source: pkg/controller/statefulset/stateful_set_control.go.
 
 import { isAlreadyExists, resources } from "@lenj/client";
@@ -44,8 +45,6 @@ export interface ObservedStatefulSet extends Reporter {
 /** What one planning comes to. */
 interface Steps {
   readonly actions: Action[];
-  /** The missing pod that the creation of a claim is for. */
-  readonly waiting: Map<Action, corev1.Pod>;
   readonly events: PlannedEvent[];
   problem: string | undefined;
   /** How many of the pods are deleted to be updated. */
@@ -63,18 +62,20 @@ export function planStatefulSet(observed: ObservedStatefulSet): Plan {
   const pods = observed.pods.owned;
   const isLeaving = set.metadata?.deletionTimestamp !== undefined;
   const revisions = planRevisions(set, observed.revisions.owned, pods, revisionNamed);
-  const steps: Steps = { actions: [], waiting: new Map(), events: [], problem: undefined, replaced: 0 };
+  const steps: Steps = { actions: [], events: [], problem: undefined, replaced: 0 };
   if (!isLeaving) planMembers(observed, revisions, steps);
   return {
     // As upstream, a set that is being deleted still gets back a revision that the garbage collector has deleted.
     // History is also truncated while pods are refused.
     actions: [...revisions.actions, ...revisions.forget.map((action): Action => ({ ...action, onFailure: "continue" })), ...steps.actions],
     events: steps.events,
-    failureEvents: ({ action, error }) => {
-      const pod = steps.waiting.get(action);
-      if (pod === undefined || isAlreadyExists(error)) return [];
-      return [podBlocked(observed, pod, `failed to create PVC ${action.object.metadata?.name ?? ""}: ${error.message}`)];
-    },
+    failureEvents: (failures) =>
+      steps.actions.flatMap(({ verb, object, needs = [] }) => {
+        const causes = failures
+          .filter(({ action, error }) => verb === "create" && action.verb === "create" && needs.includes(action) && !isAlreadyExists(error))
+          .map(({ action, error }) => `failed to create PVC ${action.object.metadata?.name ?? ""}: ${error.message}`);
+        return causes.length === 0 ? [] : [podBlocked(observed, object as corev1.Pod, aggregate(causes))];
+      }),
     status: (failure) => {
       if (failure !== undefined && revisions.actions.includes(failure.action)) return statusWithoutRevision(set, failure, revisionNamed);
       const replaced = failure === undefined || !steps.actions.includes(failure.action) ? steps.replaced : 0;
@@ -94,10 +95,11 @@ function planMembers(observed: ObservedStatefulSet, revisions: SetRevisions, ste
   const isUnavailable = ({ pod }: Member): boolean => !isHealthy(pod) || pod.metadata?.deletionTimestamp !== undefined;
   const members = membersOf(observed, revisions);
   for (const [position, member] of members.entries()) {
+    const first = steps.actions.length;
     const isSettled = planMember(observed, member, steps) && !isUnavailable(member) && isAvailable(member.pod);
-    if (!isSettled && isOrdered) return;
     if (!isOrdered || isSettled) correct(observed, member, steps);
-    // Parallel sets work in batches of 1, 2, 4 and so on, and stop after one with a failure.
+    steps.actions.push(...inBatch(steps.actions.splice(first), isOrdered ? position : Math.floor(Math.log2(position + 1))));
+    if (!isSettled && isOrdered) return;
     if (steps.problem !== undefined && Number.isInteger(Math.log2(position + 2))) return;
   }
   if (steps.problem !== undefined) return;
@@ -118,6 +120,14 @@ function planMembers(observed: ObservedStatefulSet, revisions: SetRevisions, ste
   steps.actions.push(...outdated.map((pod) => deletion(observed, pod, "the pod template changed")));
   steps.replaced = outdated.length;
 }
+
+/** The actions for one member. The write of its pod waits for those of its claims. */
+function inBatch(actions: readonly Action[], batch: number): Action[] {
+  const needs = actions.filter(({ resource }) => resource !== resources.pods).map((action) => ({ ...action, batch }));
+  return [...needs, ...actions.filter(({ resource }) => resource === resources.pods).map((action) => ({ ...action, batch, needs }))];
+}
+
+const aggregate = (messages: readonly string[]): string => (messages.length > 1 ? `[${messages.join(", ")}]` : messages.join());
 
 /** By number; those that are missing as they are to be made. */
 function membersOf({ object: set, pods }: ObservedStatefulSet, { current, update }: SetRevisions): Member[] {
@@ -163,7 +173,7 @@ function hasLeavingClaim(observed: ObservedStatefulSet, pod: corev1.Pod): boolea
 }
 
 /** Makes what is missing. The result says which claims are being deleted. */
-function planClaims(observed: ObservedStatefulSet, { pod, isNew }: Member, steps: Steps): string | undefined {
+function planClaims(observed: ObservedStatefulSet, { pod }: Member, steps: Steps): string | undefined {
   const { object: set, claimNamed } = observed;
   const problems: string[] = [];
   for (const claim of claimsOf(set, ordinalOf(pod)).values()) {
@@ -171,17 +181,16 @@ function planClaims(observed: ObservedStatefulSet, { pod, isNew }: Member, steps
     const existing = claimNamed(name);
     if (existing?.metadata?.deletionTimestamp !== undefined) problems.push(`pvc ${name} is being deleted`);
     if (existing !== undefined) continue;
-    const action: Action = {
+    // As upstream, a later reconcile gives it its owner.
+    steps.actions.push({
       verb: "create",
       resource: resources.persistentVolumeClaims,
-      object: withRightOwners(claim, { set, pod }) ?? claim,
+      object: claim,
       because: `${pod.metadata?.name ?? ""} needs it`,
       report: claimCreation(observed, pod, name),
-    };
-    steps.actions.push(action);
-    if (isNew) steps.waiting.set(action, pod);
+    });
   }
-  return problems.length > 1 ? `[${problems.join(", ")}]` : problems[0];
+  return aggregate(problems) || undefined;
 }
 
 function correct(observed: ObservedStatefulSet, member: Member, steps: Steps): void {

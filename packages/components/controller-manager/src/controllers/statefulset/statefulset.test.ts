@@ -269,7 +269,9 @@ describe("StatefulSet controller", () => {
     expect(await rounds(cluster, 1)).toEqual([[]]);
     await change(cluster, { revisionHistoryLimit: 9 });
     cluster.writes();
-    expect(await rounds(cluster, 1)).toEqual([["create persistentvolumeclaims/data-web-2", "create pods/web-2"]]);
+    expect(await rounds(cluster, 1)).toEqual([
+      ["create persistentvolumeclaims/data-web-2", "create pods/web-2", "update persistentvolumeclaims/data-web-2"],
+    ]);
     await cluster.close();
   });
 });
@@ -335,6 +337,44 @@ describe("revisionHash()", () => {
     expect(messages(cluster)).toContain(
       "Create Pod web-2 in StatefulSet web failed error: failed to create PVC data-web-2: exceeded quota",
     );
+    await cluster.close();
+  });
+
+  it("SS6 finishes the batch of a refused pod, which is counted by ordinal", async () => {
+    const cluster = await startWith({ replicas: 1, podManagementPolicy: "Parallel" });
+    await cluster.pass(1_000);
+    refuse(cluster, /^pods.web-1$/);
+    await change(cluster, { replicas: 5 });
+    await cluster.pass(1_000);
+    expect(images(cluster).map(([name]) => name)).toEqual(["web-0", "web-2"]);
+    await cluster.close();
+  });
+
+  it("attempts all claims of a batch, and reports each pod with all its refused claims", async () => {
+    const volumeClaimTemplates = ["a", "b", "c"].map((name) => ({ ...data, metadata: { name } }));
+    const cluster = await startWith({ replicas: 0, podManagementPolicy: "Parallel", volumeClaimTemplates });
+    refuse(cluster, /[ab]-web-1$|a-web-2$/);
+    await change(cluster, { replicas: 4 });
+    await cluster.pass(1_000);
+    const ofLater = claims(cluster).flatMap(({ metadata }) => (metadata?.name?.endsWith("-0") ? [] : metadata?.name));
+    expect([pods(cluster).length, ofLater.sort()]).toEqual([1, ["b-web-2", "c-web-1", "c-web-2"]]);
+    expect(messages(cluster)).toEqual(
+      expect.arrayContaining([
+        "Create Pod web-1 in StatefulSet web failed error: [failed to create PVC a-web-1: exceeded quota, failed to create PVC b-web-1: exceeded quota]",
+        "Create Pod web-2 in StatefulSet web failed error: failed to create PVC a-web-2: exceeded quota",
+      ]),
+    );
+    await cluster.close();
+  });
+
+  it("gives a new claim its owner in a second write", async () => {
+    const cluster = await startWith({ volumeClaimTemplates: [data], persistentVolumeClaimRetentionPolicy: { whenDeleted: "Delete" } });
+    await cluster.pass(1_000);
+    expect(cluster.writes().slice(-3)).toEqual([
+      "create persistentvolumeclaims/data-web-0",
+      "create pods/web-0",
+      "update persistentvolumeclaims/data-web-0",
+    ]);
     await cluster.close();
   });
 
@@ -440,6 +480,13 @@ describe("a StatefulSet", () => {
     expect(pods(cluster)).toMatchObject([
       { metadata: { labels: { "apps.kubernetes.io/pod-index": "0" } }, spec: { volumes: [{ name: "cache" }, { name: "data" }] } },
     ]);
+    await cluster.close();
+  });
+
+  it("sends an adopted pod that lacks a claim's volume with that volume", async () => {
+    const cluster = await adopt([{ name: "data", emptyDir: {} }]);
+    const sent = cluster.client.calls.find(({ verb, resource, subresource }) => verb === "update" && resource === "pods" && !subresource);
+    expect(sent?.object).toMatchObject({ spec: { volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data-web-0" } }] } });
     await cluster.close();
   });
 
