@@ -5,7 +5,8 @@ import { runPods } from "../../testing/run-pods.js";
 import { startTestCluster, type TestCluster } from "../../testing/test-cluster.js";
 import { createReplicaSetController } from "../replicaset/controller.js";
 import { createDeploymentController } from "./controller.js";
-import { newReplicaSet } from "./replica-sets.js";
+import { planDeployment } from "./plan.js";
+import { newReplicaSet, REVISION, ROLLBACK_TO } from "./replica-sets.js";
 
 function deployment(over: Partial<appsv1.DeploymentSpec> = {}, image = "web:1"): appsv1.Deployment {
   return {
@@ -436,4 +437,32 @@ describe("deployment controller", () => {
       await close();
     },
   );
+});
+
+describe("planDeployment()", () => {
+  const setOf = (image: string, revision: string, replicas = 0, creationTimestamp = "2026-01-01T00:00:00Z"): appsv1.ReplicaSet => {
+    const { spec } = newReplicaSet(deployment({}, image));
+    const metadata = { name: image, creationTimestamp, annotations: { [REVISION]: revision } };
+    return { metadata, spec: { ...spec, replicas } as appsv1.ReplicaSetSpec };
+  };
+  const writes = (of: appsv1.Deployment, replicaSets: appsv1.ReplicaSet[]): string[] =>
+    planDeployment({ deployment: of, replicaSets, podsOf: () => [], nowMs: 0 }).actions.map(
+      ({ verb, replicaSet }) => `${verb} ${replicaSet.metadata?.name}`,
+    );
+
+  it("keeps the history of a paused Deployment that is to be rolled back", () => {
+    const paused = deployment({ paused: true, revisionHistoryLimit: 0, progressDeadlineSeconds: undefined });
+    const sets = [setOf("old", "1"), setOf("web:1", "2", 3)];
+    expect(writes(paused, sets)).toEqual(["deleteReplicaSet old"]);
+    expect(writes({ ...paused, metadata: { annotations: { [ROLLBACK_TO]: "1" } } }, sets)).toEqual([]);
+  });
+
+  it("leaves a revision that is no number", () => {
+    expect(writes(deployment(), [setOf("web:1", "v2", 3)])).toEqual([]);
+  });
+
+  it("scales old ReplicaSets down in the order of their creation", () => {
+    const sets = [setOf("a", "2", 1, "2026-01-02T00:00:00Z"), setOf("b", "1", 1)];
+    expect(writes(deployment({ strategy: { type: "Recreate" } }), sets)).toEqual(["updateReplicaSet b", "updateReplicaSet a"]);
+  });
 });

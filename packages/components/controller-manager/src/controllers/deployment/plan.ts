@@ -22,7 +22,7 @@ import {
   revisionOf,
   sumStatus,
 } from "./replica-sets.js";
-import { rollbackTarget } from "./rollback.js";
+import { askedRevision, rollbackTarget } from "./rollback.js";
 import { newReplicaSetSize, rollNew, rollOld } from "./rolling.js";
 import { isScalingEvent, scale } from "./scaling.js";
 import {
@@ -84,7 +84,7 @@ export function planDeployment(observed: ObservedDeployment): DeploymentPlan {
   const isRollingBack = rollbackTarget(deployment) !== undefined;
   if (isPaused || (!isRollingBack && isScalingEvent(deployment, allOf(draft)))) {
     scale(deployment, draft.current, draft.old);
-    return finish(draft, calculateStatus(draft), isPaused);
+    return finish(draft, calculateStatus(draft), isPaused && askedRevision(deployment) === undefined);
   }
   const { current } = draft;
   if (isRolling(deployment) || isRollingBack || stopOld(draft)) {

@@ -122,11 +122,11 @@ function withoutHash(owner: appsv1.ReplicaSet | appsv1.Deployment): object {
 
 /** Revisions are 64-bit numbers, which a `number` rounds. */
 export function revisionOf(replicaSet: appsv1.ReplicaSet): bigint {
-  return parseRevision(replicaSet.metadata?.annotations?.[REVISION]);
+  return parseRevision(replicaSet.metadata?.annotations?.[REVISION]) ?? 0n;
 }
 
-function parseRevision(text = ""): bigint {
-  return /^\d+$/.test(text) ? BigInt(text) : 0n;
+export function parseRevision(text = ""): bigint | undefined {
+  return /^[+-]?\d+$/.test(text) ? BigInt(text) : undefined;
 }
 
 /** The revision that the current template has or gets. */
@@ -162,10 +162,13 @@ export function newReplicaSet(deployment: appsv1.Deployment, emulation?: Emulati
 /** Brings a draft's inherited annotations and revision up to date; a revision that moves on is remembered. */
 export function applyRevision(draft: ReplicaSetDraft, deployment: appsv1.Deployment, revision: bigint): void {
   const current = draft.annotations[REVISION];
+  const known = parseRevision(current || "0");
+  // As upstream, a revision that is no number freezes the annotations.
+  if (known === undefined) return;
   for (const [key, value] of Object.entries(deployment.metadata?.annotations ?? {})) {
     if (isInherited(key)) draft.annotations[key] = value;
   }
-  if (parseRevision(current) < revision) {
+  if (known < revision) {
     if (current !== undefined && !draft.isNew) {
       const history = draft.annotations[REVISION_HISTORY];
       const entries = [...(history ? history.split(",") : []), current];

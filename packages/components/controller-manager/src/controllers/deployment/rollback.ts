@@ -2,13 +2,14 @@
 import { resources } from "@lenj/client";
 import type { Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { appsv1 } from "@lenj/proto/k8s";
-import { findNewReplicaSet, HASH_LABEL, isInherited, nextRevision, ROLLBACK_TO, revisionOf } from "./replica-sets.js";
+import { findNewReplicaSet, HASH_LABEL, isInherited, nextRevision, parseRevision, ROLLBACK_TO, revisionOf } from "./replica-sets.js";
 
 /** Undefined: none is asked for, or the Deployment is paused or being deleted. */
-export function rollbackTarget({ metadata, spec }: appsv1.Deployment): bigint | undefined {
-  const asked = metadata?.annotations?.[ROLLBACK_TO] ?? "";
-  return /^[+-]?\d+$/.test(asked) && spec?.paused !== true && metadata?.deletionTimestamp === undefined ? BigInt(asked) : undefined;
+export function rollbackTarget(deployment: appsv1.Deployment): bigint | undefined {
+  return deployment.spec?.paused !== true && deployment.metadata?.deletionTimestamp === undefined ? askedRevision(deployment) : undefined;
 }
+
+export const askedRevision = ({ metadata }: appsv1.Deployment): bigint | undefined => parseRevision(metadata?.annotations?.[ROLLBACK_TO]);
 
 /** The current template gets its ReplicaSet first, and so stays in the history. */
 export function planRollback(deployment: appsv1.Deployment, replicaSets: readonly appsv1.ReplicaSet[]): Plan | undefined {

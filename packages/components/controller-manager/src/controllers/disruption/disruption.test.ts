@@ -179,3 +179,20 @@ it("counts a pod named constructor, and keeps the order of a budget's conditions
   const object = budget({ minAvailable: 0 }, { conditions } as policyv1.PodDisruptionBudgetStatus);
   expect(statusOf(observe(object, [pod("constructor")]))).toMatchObject({ currentHealthy: 1, conditions });
 });
+
+it("finds no StatefulSet by a reference to another group", async () => {
+  const { client, pass, close } = await startTestCluster({ controllers: [createDisruptionController] });
+  const labels = { app: "web" };
+  const template = { metadata: { labels }, spec: { containers: [{ name: "web", image: "web:1" }] } };
+  const set = await client.create<appsv1.StatefulSet>(resources.statefulSets, {
+    metadata: { namespace: "shop", name: "web" },
+    spec: { selector: { matchLabels: labels }, template },
+  });
+  await client.seed(resources.pods, { ...pod("a", true, { ...set, apiVersion: "extensions/v1beta1" }), spec: template.spec } as corev1.Pod);
+  await client.create(resources.podDisruptionBudgets, budget({ maxUnavailable: 1 }));
+  await pass(1_000);
+  expect(client.objects<policyv1.PodDisruptionBudget>(resources.podDisruptionBudgets)[0]?.status?.conditions).toMatchObject([
+    { reason: "SyncFailed", message: 'no matches for kind "StatefulSet" in version "extensions/v1beta1"' },
+  ]);
+  await close();
+});

@@ -6,6 +6,8 @@ import type { ControllerContext } from "../../controller-context.js";
 
 /** Kinds of owners hardly ever come and go. */
 const CATALOG_AGE_MAX_MS = 30_000;
+/** Of a reference's API version, only the group counts. */
+const CACHED_KINDS = /^(apps\/.* StatefulSet|(apps|extensions)\/.* (Deployment|ReplicaSet)|[^/]* ReplicationController)$/;
 
 interface Scaled extends KubeObject {
   readonly spec?: { readonly replicas?: number | undefined } | undefined;
@@ -61,7 +63,7 @@ export class ScaleReader {
   }
 
   #findCached(owner: metav1.OwnerReference, namespace: string): { readonly uid: string; readonly replicas: number } | undefined {
-    const cache = /^(apps\/|extensions\/|[^/]*$)/.test(owner.apiVersion) ? this.#byKind.get(owner.kind) : undefined;
+    const cache = CACHED_KINDS.test(`${owner.apiVersion} ${owner.kind}`) ? this.#byKind.get(owner.kind) : undefined;
     const object = cache?.lister.get(namespace, owner.name);
     if (object?.metadata?.uid !== owner.uid) return undefined;
     // A Deployment says how many pods its ReplicaSets have together.

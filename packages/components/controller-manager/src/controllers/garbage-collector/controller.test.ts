@@ -316,3 +316,13 @@ describe("GC6", () => {
     await close();
   });
 });
+
+it("keeps an object whose reference gets another name with the same UID", async () => {
+  const cluster = await chain();
+  const [owner] = cluster.client.objects(resources.pods)[0]?.metadata?.ownerReferences ?? [];
+  const body = { metadata: { ownerReferences: [{ ...owner, name: "other" }] } };
+  await cluster.client.patch(resources.pods, { ...key, name: "web-1-a" }, { type: "merge", body });
+  await cluster.pass(60_000);
+  expect(left(cluster)).toEqual([1, 1, 1]);
+  await cluster.close();
+});

@@ -127,8 +127,9 @@ class GarbageCollector {
       const isBlocked = node.owners.some((owner) => owner.uid === uid && owner.blockOwnerDeletion === true);
       if (blockOwnerDeletion === true && !isBlocked && this.#graph.get(uid)?.isDeleting === true) this.enqueue(uid);
     }
-    for (const owner of node.owners)
-      if (before?.owners.some(({ uid }) => uid === owner.uid) !== true) this.#reportInvalidNamespace(node, owner);
+    // As upstream, a reference is checked when its UID appears, and not again when its other fields change.
+    const added = node.owners.filter((owner) => before?.owners.some(({ uid }) => uid === owner.uid) !== true);
+    for (const owner of added) this.#reportInvalidNamespace(node, owner);
     if (before === undefined)
       for (const dependent of this.#graph.dependentsOf(node.uid))
         for (const owner of dependent.owners) if (owner.uid === node.uid) this.#reportInvalidNamespace(dependent, owner);
@@ -136,7 +137,7 @@ class GarbageCollector {
     // GC6.
     if (isWaiting(node) && !(before && isWaiting(before)))
       for (const dependent of this.#graph.dependentsOf(node.uid)) this.enqueue(dependent.uid);
-    if (node.isDeleting || !node.owners.every((owner) => this.#knownOwner(node, owner))) this.enqueue(node.uid);
+    if (node.isDeleting || !added.every((owner) => this.#knownOwner(node, owner))) this.enqueue(node.uid);
   }
 
   /** For a reference to a namespaced owner from outside its namespace. */
@@ -194,7 +195,7 @@ class GarbageCollector {
     } else if (decision.verb === "delete") {
       const isUnblocking = isInCircle(states, dependents);
       if (isUnblocking) {
-        const unblocked = ownerReferences.map((owner) => ({ ...owner, blockOwnerDeletion: false }));
+        const unblocked = ownerReferences.map((owner) => (owner.blockOwnerDeletion ? { ...owner, blockOwnerDeletion: false } : owner));
         await this.#patchMetadata(node, { resourceVersion: latest.metadata.resourceVersion, ownerReferences: unblocked }, call);
       }
       await this.#delete(node, isUnblocking ? undefined : latest, decision.policy, withReason(call, decision.because));
@@ -350,10 +351,7 @@ const isWaiting = ({ isDeleting, finalizers }: GraphNode): boolean => isDeleting
 /** Whether an object changed in a way that owners and finalizers have to do with. */
 function isNews(before: GraphNode | undefined, { isDeleting, finalizers, owners }: GraphNode): boolean {
   if (before === undefined || before.isDeleting !== isDeleting || before.finalizers.join() !== finalizers.join()) return true;
-  return (
-    before.owners.length !== owners.length ||
-    owners.some(({ uid, name }, i) => before.owners[i]?.uid !== uid || before.owners[i]?.name !== name)
-  );
+  return before.owners.length !== owners.length || owners.some(({ uid }, i) => before.owners[i]?.uid !== uid);
 }
 
 function isCollectable({ group, resource, verbs }: CatalogEntry): boolean {

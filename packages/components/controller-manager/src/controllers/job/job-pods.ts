@@ -39,15 +39,18 @@ export function isFailed(job: batchv1.Job, pod: corev1.Pod): boolean {
 export function failuresBefore({ metadata }: corev1.Pod): { readonly counted: number; readonly ignored: number } {
   const read = (name: string): number => {
     const text = metadata?.annotations?.[name] ?? "";
-    return /^\d{1,10}$/.test(text) ? Number(text) : 0;
+    return /^\d{1,10}$/.test(text) && Number(text) < 2 ** 31 ? Number(text) : 0;
   };
   return { counted: read(FAILURES_ANNOTATION), ignored: read(IGNORED_FAILURES_ANNOTATION) };
 }
 
 export function finishedAtMs(pod: corev1.Pod): number {
   const { metadata, status } = pod;
-  const ends = [...(status?.containerStatuses ?? []), ...sidecarStatuses(pod)].map(({ state }) => parseTime(state?.terminated?.finishedAt));
-  if (ends.length > 0 && ends.every((end) => end !== undefined)) return Math.max(...ends);
+  // NaN: a container has not finished. Sidecars alone count if the others never ran, as after a failed init container.
+  const lastEnd = (statuses: readonly corev1.ContainerStatus[] = []): number =>
+    Math.max(0, ...statuses.map(({ state }) => parseTime(state?.terminated?.finishedAt) ?? Number.NaN));
+  const endMs = Math.max(lastEnd(status?.containerStatuses) || 0, lastEnd(sidecarStatuses(pod)));
+  if (endMs > 0) return endMs;
   const notReady = status?.conditions?.find(({ type, status }) => type === "Ready" && status === "False");
   const deletedAtMs = parseTime(metadata?.deletionTimestamp);
   return (

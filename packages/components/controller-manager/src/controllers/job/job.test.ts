@@ -4,7 +4,8 @@ import { startTestCluster, type TestCluster } from "../../testing/test-cluster.j
 import { createTTLAfterFinishedController, planExpiry } from "../ttl-after-finished/controller.js";
 import { createJobController } from "./controller.js";
 import { INDEX_ANNOTATION, IndexSet, indexOf } from "./indexes.js";
-import { finishedAtMs, jobPod, TRACKING_FINALIZER } from "./job-pods.js";
+import { failuresBefore, finishedAtMs, jobPod, TRACKING_FINALIZER } from "./job-pods.js";
+import { withCondition } from "./outcome.js";
 import { judgeFailure } from "./policies.js";
 
 const key = { namespace: "default", name: "work" };
@@ -445,4 +446,28 @@ it("creates no pod without labels for a Job", async () => {
   await pass(2_000);
   expect(client.objects(resources.pods)).toEqual([]);
   await close();
+});
+
+it("takes the end of its sidecars for that of a pod whose containers never ran", () => {
+  const finishedAt = "2026-01-01T00:01:00Z";
+  const pod = {
+    spec: { initContainers: [{ name: "side", restartPolicy: "Always" }] },
+    status: {
+      containerStatuses: [{ name: "main", state: { waiting: {} } }],
+      initContainerStatuses: [{ name: "side", state: { terminated: { finishedAt } } }],
+    },
+  };
+  expect(finishedAtMs(pod as corev1.Pod)).toBe(Date.parse(finishedAt));
+});
+
+it.each([
+  ["2147483647", 2147483647],
+  ["2147483648", 0],
+])("reads the failure count %s as %i", (text, count) => {
+  expect(failuresBefore({ metadata: { annotations: { "batch.kubernetes.io/job-index-failure-count": text } } }).counted).toBe(count);
+});
+
+it("does not renew a condition that has no reason", () => {
+  const conditions = [{ type: "FailureTarget", status: "True" }] as const;
+  expect(withCondition(conditions, { ...conditions[0], reason: "", message: "" }, 0)).toBe(conditions);
 });

@@ -123,11 +123,11 @@ export function createNamespaceController(context: ControllerContext): Controlle
     const conditions = namespaceConditions(namespace, left, formatTime(clock.wallMs()));
     const isSame = namespace.status?.phase === "Terminating" && isSameJSON(namespace.status.conditions, conditions);
     if (isSame) return namespace;
-    return client.update<corev1.Namespace>(
-      resources.namespaces,
-      { ...namespace, status: { ...namespace.status, phase: "Terminating", conditions } },
-      { subresource: "status", ...call },
-    );
+    const next: corev1.Namespace = { ...namespace, status: { ...namespace.status, phase: "Terminating", conditions } };
+    // Conditions that a webhook or policy denies do not keep the namespace.
+    const isDenied = (error: unknown): boolean =>
+      namespace.status?.phase === "Terminating" && isApiError(error) && [400, 403, 422].includes(error.code);
+    return (await client.update(resources.namespaces, next, { subresource: "status", ...call }).catch(ignoring(isDenied))) ?? namespace;
   }
 
   const enqueue = (namespace: corev1.Namespace): void => {

@@ -139,3 +139,13 @@ describe("namespace controller", () => {
     await cluster.close();
   });
 });
+
+it("finalizes a namespace whose conditions are denied", async () => {
+  const cluster = await start({ pods: [], configMaps: [], secrets: [] }, { ...ending, status: { phase: "Terminating" } });
+  cluster.client.onCall = ({ subresource }) => {
+    if (subresource === "status") throw apiErrorFromBody(403, "");
+  };
+  await cluster.pass(6_000);
+  expect(namespaceOf(cluster).spec?.finalizers ?? []).toEqual([]);
+  await cluster.close();
+});

@@ -35,10 +35,12 @@ export function planCollection({ pods, nodes, goneNodes, terminatedMax, nowMs }:
   const collect = (some: readonly corev1.Pod[], because: string, condition?: corev1.PodCondition): void => {
     for (const pod of some) {
       const generation = defined({ observedGeneration: pod.metadata?.generation });
+      const known = pod.status?.conditions?.find(({ type, status }) => type === condition?.type && status === condition.status);
+      const since = defined({ lastTransitionTime: known?.lastTransitionTime });
       const status = {
         phase: "Failed",
         ...generation,
-        ...(condition && { conditions: [{ ...condition, ...generation }] }),
+        ...(condition && { conditions: [{ ...condition, ...since, ...generation }] }),
       } satisfies corev1.PodStatus;
       if (!collected.has(pod)) collected.set(pod, { pod, because, ...(!isPodFinished(pod) && { status }) });
     }
