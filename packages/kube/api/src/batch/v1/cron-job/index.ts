@@ -14,6 +14,7 @@ import {
   validateNonNegative,
   withStatus,
 } from "@lenj/apimachinery";
+import { isTZDatabaseName } from "@lenj/base";
 import type { batchv1 } from "@lenj/proto/k8s";
 import { selectorCell, templateCells } from "../../../table/cells.js";
 import { checkOneOf } from "../../../validation/checks.js";
@@ -21,7 +22,7 @@ import { specWarnings } from "../../../validation/warnings.js";
 import { setJobTemplateDefaults } from "../job/defaults.js";
 import { validateJobTemplateSpec } from "../job/validation.js";
 import { jobSpecWarnings } from "../job/warnings.js";
-import { isTZDatabaseName, parseCronSchedule } from "./schedule.js";
+import { parseCronSchedule } from "./schedule.js";
 
 const gvk = { group: "batch", version: "v1", kind: "CronJob" } as const;
 

@@ -204,15 +204,3 @@ function wallClockOf(timeZone: string | undefined): (atMs: number) => number {
 export function isTimeZone(name: string): boolean {
   return attempt(() => name !== "" && new Intl.DateTimeFormat("en-US", { timeZone: name }) !== undefined) ?? false;
 }
-
-const threeLetterZones = ["CET", "EET", "EST", "GMT", "HST", "MET", "MST", "PRC", "ROC", "ROK", "UCT", "UTC", "WET"];
-
-/** Stricter than isTimeZone: Intl also takes any letter case, offsets, and legacy names such as PST that the tz database does not have. */
-export function isTZDatabaseName(name: string): boolean {
-  if (!isTimeZone(name) || !/^[A-Z][\w+-]*(\/[A-Z][\w+-]*)*$/.test(name) || name.startsWith("SystemV/")) return false;
-  if (name.length === 3) return threeLetterZones.includes(name);
-  const canonical = new Intl.DateTimeFormat("en-US", { timeZone: name }).resolvedOptions().timeZone;
-  if (canonical.toLowerCase() === name.toLowerCase()) return canonical === name;
-  // Intl does not tell how an alias is spelled. Only one has a word in capitals.
-  return name === "NZ-CHAT" || !/[A-Z]{4}/.test(name);
-}
