@@ -42,7 +42,7 @@ describe("readMetric()", () => {
       asked = decodeURIComponent(url);
       if (url.endsWith("/absent")) return void response.writeHead(404).end("404 page not found");
       response.setHeader("content-type", "application/json");
-      response.end(JSON.stringify({ metadata: {}, items: answers[url.split("/")[2] ?? ""] }));
+      response.end(JSON.stringify({ metadata: {}, items: url.endsWith("/empty") ? [] : answers[url.split("/")[2] ?? ""] }));
     });
     await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
     client = await createApiClient({ server: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, namespace: "shop" });
@@ -113,6 +113,11 @@ describe("readMetric()", () => {
       { type: "Object", object: { metric, target, describedObject: { apiVersion: "a.io/v1", kind: "Door", name: "x" } } },
       scope,
       'unable to map kind Door.a.io to resource: no matches for kind "Door" in group "a.io"',
+    ],
+    [
+      { type: "Object", object: { metric: { name: "empty" }, target, describedObject: { kind: "Namespace", name: "shop" } } },
+      scope,
+      "returned 0 results when we asked for exactly one",
     ],
   ])("says what is not served (%#)", async (spec, within, text) => {
     expect(await read(within, spec)).toEqual({ error: expect.stringContaining(text) });
