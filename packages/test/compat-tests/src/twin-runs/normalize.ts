@@ -135,7 +135,8 @@ function withoutGoValues(status: Fields): Fields {
 /** The cells of a Table's row show ages and node ports. */
 function withoutAges(row: Fields): Fields {
   const { cells } = row;
-  return Array.isArray(cells) ? { ...row, cells: cells.map((cell) => String(cell).replace(/^(\d+[smhdy])+$|\b3\d{4}\b/g, "*")) } : row;
+  const masked = (cell: unknown): unknown => (typeof cell === "string" ? cell.replace(/^(\d+[smhdy])+$|\b3\d{4}\b/g, "*") : cell);
+  return Array.isArray(cells) ? { ...row, cells: cells.map(masked) } : row;
 }
 
 function sorted<T>(items: readonly T[]): T[] {
