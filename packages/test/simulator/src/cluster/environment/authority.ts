@@ -26,7 +26,7 @@ export const authority: Pick<ControllerPorts, "notary" | "config"> = {
     serviceAccountPrivateKey: generateKeyPairSync("ec", { namedCurve: "P-256" })
       .privateKey.export({ type: "pkcs8", format: "pem" })
       .toString(),
-    // Tokens are old from their first moment: a young one is looked at again after a day, which no run has.
-    legacyTokenCleanUpPeriodMs: -1,
+    // Tokens and their dates are old from their first moment: a young one is looked at again after a day, which no run has.
+    legacyTokenCleanUpPeriodMs: -86_400_000,
   },
 };
