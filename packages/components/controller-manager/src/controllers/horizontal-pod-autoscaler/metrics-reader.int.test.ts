@@ -58,6 +58,12 @@ describe("readMetric()", () => {
   const pods = "/apis/metrics.k8s.io/v1beta1/namespaces/shop/pods?labelSelector=app=web";
   const custom = "/apis/custom.metrics.k8s.io/v1beta2/namespaces/shop";
 
+  it("reports a selector that does not parse, and not a failure of the adapter", async () => {
+    const odd = { name: "jobs", selector: { matchLabels: { queue: "a/b" } } };
+    const reading = await readMetric(client, scope, { type: "External", external: { metric: odd, target } }, new AbortController().signal);
+    expect(reading).toEqual({ error: expect.stringMatching(/^values\[0\]\[queue\]: Invalid value: "a\/b"/) });
+  });
+
   it.each<[string, autoscalingv2.MetricSpec, string, Reading]>([
     ["a resource", { type: "Resource", resource: { name: "cpu", target } }, pods, sample(35, 90_000)],
     [

@@ -54,6 +54,12 @@ export async function readMetric(
 ): Promise<Reading> {
   const { namespace, selector, catalog } = scope;
   try {
+    // The API server does not validate a metric's selector.
+    compileLabelSelector((spec.pods ?? spec.object ?? spec.external)?.metric.selector);
+  } catch (error) {
+    return { error: (error as Error).message };
+  }
+  try {
     const resource = spec.resource ?? spec.containerResource;
     if (resource !== undefined) {
       const { items } = await client.list<PodMetrics>(podMetrics, { namespace, labelSelector: selector, signal });
