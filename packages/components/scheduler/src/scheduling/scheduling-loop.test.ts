@@ -6,6 +6,20 @@ import { pod, start } from "../testing/test-loop.js";
 import { Extender, type ExtenderTransport } from "./extender.js";
 
 describe("scheduling loop", () => {
+  it("fails on a preference that does not parse, but only if there are nodes to choose from", async () => {
+    const { client, pass, close, read } = await start(["n1", "n2"]);
+    const preference = { matchExpressions: [{ key: "version", operator: "Gt" as const, values: ["1.5"] }] };
+    const affinity = { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 1, preference }] } };
+    await client.seed(resources.pods, pod("filler", 0, "500m", { nodeName: "n1" }), pod("small", 0, "0", { affinity }));
+    await pass(0);
+    const message = `running PreScore plugin "NodeAffinity": [0].matchExpressions[0].values[0]: Invalid value: "1.5": for 'Gt', 'Lt' operators, the value must be an integer`;
+    expect(read("small")?.status?.conditions).toMatchObject([{ reason: "SchedulerError", message }]);
+    await client.seed(resources.pods, pod("large", 0, "800m", { affinity }));
+    await pass(0);
+    expect(read("large")?.spec?.nodeName).toBe("n2");
+    await close();
+  });
+
   it("marks and evicts the less important, and keeps their room for the pod it was made for", async () => {
     const { client, events, pass, close, read } = await start(["n1"]);
     await client.seed(resources.pods, pod("low", 1));

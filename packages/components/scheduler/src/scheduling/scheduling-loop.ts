@@ -184,6 +184,10 @@ export class SchedulingLoop {
         filtered = await this.#extenders.filter(pod, filter(true));
       if (filtered.feasible.length > 1) extra = await this.#extenders.prioritize(pod, filtered.feasible);
     }
+    for (const { name, score, scoreError } of filtered.feasible.length > 1 ? plugins : []) {
+      const error = score && scoreError?.(placed);
+      if (error !== undefined) throw new Error(`running PreScore plugin "${name}": ${error}`);
+    }
     const filteredMs = clock.monotonicMs();
     const columns: PluginScores[] = [];
     const node = chooseNode(placed, filtered.feasible, snapshot, plugins, random, extra, columns);

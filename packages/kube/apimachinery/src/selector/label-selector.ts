@@ -32,11 +32,13 @@ export class SelectorError extends Error {
   override readonly name = "SelectorError";
   constructor(
     readonly code: SelectorErrorCode,
-    message: string,
+    readonly problems: readonly string[] | string,
   ) {
-    super(message);
+    super(typeof problems === "string" ? problems : problems.length === 1 ? problems[0] : `[${problems.join(", ")}]`);
   }
 }
+
+const isInt64 = (text: string): boolean => /^[-+]?[0-9]+$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text);
 
 /** Requirements that must all hold; `nothing` matches no object. */
 export class Selector {
@@ -87,7 +89,7 @@ function holds({ key, operator, values }: Requirement, labels: Labels): boolean 
       return value === undefined;
     case "gt":
     case "lt": {
-      if (value === undefined || !/^[-+]?[0-9]+$/.test(value)) return false;
+      if (value === undefined || !isInt64(value)) return false;
       const bound = BigInt(values[0] ?? "0");
       return operator === "gt" ? BigInt(value) > bound : BigInt(value) < bound;
     }
@@ -128,7 +130,7 @@ export function newRequirement(key: string, operator: RequirementOperator, value
     if (values.length !== 1)
       errors.push(formatFieldError(invalid("values", values, "for 'Gt', 'Lt' operators, exactly one value is required")));
     for (const [position, value] of values.entries()) {
-      if (!/^[-+]?[0-9]+$/.test(value))
+      if (!isInt64(value))
         errors.push(formatFieldError(invalid(`values[${position}]`, value, "for 'Gt', 'Lt' operators, the value must be an integer")));
     }
   }
@@ -136,7 +138,7 @@ export function newRequirement(key: string, operator: RequirementOperator, value
     const valueErrors = isLabelValue(value);
     if (valueErrors.length > 0) errors.push(formatFieldError(invalid(`values[${position}][${key}]`, value, valueErrors.join("; "))));
   }
-  if (errors.length > 0) throw new SelectorError("PARSE", errors.length === 1 ? (errors[0] ?? "") : `[${errors.join(", ")}]`);
+  if (errors.length > 0) throw new SelectorError("PARSE", errors);
   return { key, operator, values };
 }
 

@@ -31,6 +31,19 @@ function failure(about: corev1.Pod, snapshot: NodeSnapshot): string {
 }
 
 describe("schedulePod()", () => {
+  it("finds no label under a key that every JavaScript object has", () => {
+    const spread = (topologyKey: string): corev1.Pod =>
+      pod({
+        spec: {
+          topologySpreadConstraints: [
+            { topologyKey, maxSkew: 1, whenUnsatisfiable: "DoNotSchedule", labelSelector: {}, matchLabelKeys: ["valueOf"] },
+          ],
+        },
+      });
+    expect(failure(spread("constructor"), snapshotOf([node("a")]))).toContain("missing required label");
+    expect(failure(spread("kubernetes.io/hostname"), snapshotOf([node("a")]))).toBe("placed on a");
+  });
+
   it("takes the emptier of equal nodes, and the only one that fits whatever its score", () => {
     const busy = [pod({ requests: { cpu: "500m", memory: "500Mi" } })];
     expect(

@@ -117,6 +117,8 @@ export interface Plugin<State = unknown> {
   /** The state as if `other` were added to the node (1) or removed (-1): upstream's AddPod and RemovePod. */
   suppose?(state: State, pod: PlacedPod, other: PlacedPod, node: NodeInfo, sign: 1 | -1, snapshot: NodeSnapshot): State;
   filter?(pod: PlacedPod, node: NodeInfo, state: State): Omit<Rejection, "plugin"> | undefined;
+  /** Why the nodes cannot be scored for the pod. That fails the attempt, unless only one node is feasible. */
+  scoreError?(pod: PlacedPod): string | undefined;
   /** Once a cycle, after filtering. "skip" leaves the plugin's score out. */
   preScore?(pod: PlacedPod, nodes: readonly NodeInfo[], snapshot: NodeSnapshot): State | "skip" | SameScore;
   score?(pod: PlacedPod, node: NodeInfo, state: State): number;

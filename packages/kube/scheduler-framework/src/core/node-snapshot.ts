@@ -147,7 +147,8 @@ export function createNodeInfo(node: corev1.Node, pods: readonly PlacedPod[]): N
     {
       node,
       name: node.metadata?.name ?? "",
-      labels: node.metadata?.labels ?? {},
+      // "constructor" is a valid key.
+      labels: Object.setPrototypeOf({ ...node.metadata?.labels }, null),
       taints: node.spec?.taints ?? [],
       allocatable: parseResources(allocatable),
       allocatablePods: Number(Quantity.parse(String(allocatable?.["pods"] ?? 0)).value()),

@@ -95,6 +95,15 @@ it.each([
   ["DefaultPreemption", { minCandidateNodesPercentage: 101 }, "minCandidateNodesPercentage: not in valid range [0, 100]"],
   ["InterPodAffinity", { hardPodAffinityWeight: 101 }, "hardPodAffinityWeight: not in valid range [0, 100]"],
   ["NodeAffinity", { addedAffinity: { required: {} } }, "addedAffinity: required is not supported"],
+  [
+    "NodeAffinity",
+    {
+      addedAffinity: {
+        requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions: [{ key: "a", operator: "in" }] }] },
+      },
+    },
+    'nodeSelectorTerms[0].matchExpressions[0].operator: Unsupported value: "in"',
+  ],
   ["NodeResourcesBalancedAllocation", { resources: [{ name: "cpu", weight: 2 }] }, "resources[0].weight: must be 1"],
   ["PodTopologySpread", { defaultConstraints: [{}] }, 'defaultingType: "System" when .defaultConstraints are not empty'],
   [

@@ -3,8 +3,9 @@
 // IN1. Of a pool only the newest generation counts, and only when all its slices are there.
 // IN2. Pools are tried by driver and name, those with binding conditions last, and their slices by name.
 // IN3. A pool whose slices contradict each other offers nothing.
+// IN4. A node selector that does not parse, in any slice, is an error.
 // Source: k8s.io/dynamic-resource-allocation structured, pools.
-import { matchesNodeSelectorTerm, type SelectableNode } from "@lenj/api/node-selection";
+import { matchesNodeSelectorTerm, type SelectableNode, termsError } from "@lenj/api/node-selection";
 import { compareStrings } from "@lenj/base";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
 import type { DeviceUse } from "../../core/node-snapshot.js";
@@ -57,6 +58,14 @@ export function newestSlices(slices: readonly resourcev1.ResourceSlice[]): resou
 }
 
 export function inventoryOf(node: SelectableNode, slices: readonly resourcev1.ResourceSlice[]): NodeInventory {
+  for (const { metadata, spec } of slices)
+    for (const { nodeSelector } of spec?.perDeviceNodeSelection ? (spec.devices ?? []) : [spec ?? { nodeSelector: undefined }]) {
+      const error = nodeSelector && termsError(nodeSelector.nodeSelectorTerms, "nodeSelectorTerms");
+      if (error)
+        throw new Error(
+          `gather pool information: failed to perform node selection for slice ${metadata?.name}: failed to parse node selector: ${error}`,
+        );
+    }
   const pools: DeviceChoice[][] = [];
   const problems: { incompletePool?: string; invalidPool?: string } = {};
   for (const [key, all] of poolsOf(slices)) {

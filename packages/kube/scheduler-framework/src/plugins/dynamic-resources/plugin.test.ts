@@ -90,3 +90,20 @@ it("has only the domains of a device's attributes in its map", () => {
     selectsDevice(`"${domain}" in device.attributes`, "d", { name: "a", attributes: { size: { int: 1 } } });
   expect([has("d"), has("other")]).toEqual([true, false]);
 });
+
+it("fails on a slice whose node selector does not parse, although another slice has a device", () => {
+  const nodeSelector = { nodeSelectorTerms: [{ matchExpressions: [{ key: "rack", operator: "Gt" as const, values: ["a"] }] }] };
+  const odd = {
+    metadata: { name: "odd" },
+    spec: { driver: "net", nodeSelector, pool: { name: "p", generation: 1, resourceSliceCount: 1 } },
+  };
+  const requests = [{ name: "r", exactly: { deviceClassName: "gpu" } }];
+  const snapshot = snapshotWith([slice("a", 1), odd], [], {
+    metadata: { namespace: "default", name: "c" },
+    spec: { devices: { requests } },
+  });
+  const user = pod({ spec: { resourceClaims: [{ name: "c", resourceClaimName: "c" }] } });
+  expect(reasonsOf(parseDynamicResources({}, "args"), user, snapshot)["a"]).toEqual([
+    expect.stringContaining("slice odd: failed to parse node selector: nodeSelectorTerms[0].matchExpressions[0].values[0]"),
+  ]);
+});

@@ -1,4 +1,4 @@
-import { matchesNodeSelectorTerm, matchesRequiredAffinity } from "@lenj/api/node-selection";
+import { matchesNodeSelectorTerm, matchesRequiredAffinity, termsError } from "@lenj/api/node-selection";
 import type { corev1 } from "@lenj/proto/k8s";
 import { fieldsOf } from "../../config/configuration-fields.js";
 import { type Plugin, PodRefusal } from "../../core/framework.js";
@@ -19,7 +19,18 @@ export function parseNodeAffinity(args: unknown, path: string): Plugin {
   if (affinity[required] !== undefined && !Array.isArray(affinity[required].nodeSelectorTerms))
     throw new Error(`${at}.${required}.nodeSelectorTerms: must be a list`);
   if (affinity[preferred] !== undefined && !Array.isArray(affinity[preferred])) throw new Error(`${at}.${preferred}: must be a list`);
+  const error =
+    termsError(affinity[required]?.nodeSelectorTerms, `${at}.${required}.nodeSelectorTerms`) ??
+    preferencesError(affinity, `${at}.${preferred}`);
+  if (error !== undefined) throw new Error(error);
   return createNodeAffinity(affinity);
+}
+
+function preferencesError(affinity: corev1.NodeAffinity | undefined, path?: string): string | undefined {
+  const terms = affinity?.preferredDuringSchedulingIgnoredDuringExecution?.map(({ weight, preference }) =>
+    weight ? preference : undefined,
+  );
+  return termsError(terms, path);
 }
 
 /** `added`: holds for every pod of the profile, beside what the pod itself says. */
@@ -53,6 +64,7 @@ function createNodeAffinity(added: corev1.NodeAffinity = {}): Plugin {
       const changed = { name: node.metadata?.name ?? "", labels: node.metadata?.labels ?? {} };
       return matchesRequiredAffinity(spec ?? {}, changed) && matchesRequiredAffinity(enforced, changed);
     },
+    scoreError: ({ pod }) => preferencesError(pod.spec?.affinity?.nodeAffinity),
     preScore: ({ pod }) => (preferredOf(pod).length === 0 ? "skip" : undefined),
     score: ({ pod }, node) =>
       preferredOf(pod)

@@ -25,7 +25,7 @@ export function compileConstraints(pod: corev1.Pod, constraints: readonly corev1
   return constraints.map((constraint) => {
     const byKey = (constraint.matchLabelKeys ?? []).flatMap((key) => {
       const value = pod.metadata?.labels?.[key];
-      return value === undefined ? [] : [{ key, operator: "In" as const, values: [value] }];
+      return typeof value !== "string" ? [] : [{ key, operator: "In" as const, values: [value] }];
     });
     const { labelSelector } = constraint;
     const selector =

@@ -19,6 +19,11 @@ describe("matchesRequiredAffinity()", () => {
     ["cores", "Gt", ["4"], true],
     ["cores", "Lt", ["4"], false],
     ["disk", "Gt", ["4"], false],
+    ["cores", "Gt", ["-1"], false],
+    ["cores", "Lt", ["9223372036854775807"], true],
+    ["cores", "Lt", ["9223372036854775808"], false],
+    ["disk", "NotIn", ["a b"], false],
+    ["constructor", "Exists", [], false],
   ])("%s %s %j: %s", (key, operator, values, matches) => {
     expect(matchesRequiredAffinity({ affinity: term(key, operator, ...values) }, node)).toBe(matches);
   });

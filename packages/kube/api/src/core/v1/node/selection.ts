@@ -1,5 +1,7 @@
 // Matching a pod's node selector and node affinity terms against nodes, and tolerations against taints: one rule for the scheduler,
 // the kubelet that admits the pod, and the DaemonSets that choose their nodes. Upstream: component-helpers scheduling/corev1.
+import { newRequirement, type RequirementOperator, Selector, SelectorError } from "@lenj/apimachinery";
+import { getOrInsert } from "@lenj/base";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
 
 export interface SelectableNode {
@@ -7,36 +9,55 @@ export interface SelectableNode {
   readonly labels: Readonly<Record<string, string>>;
 }
 
-export function matchesNodeSelectorTerm(term: corev1.NodeSelectorTerm, node: SelectableNode): boolean {
-  const expressions = term.matchExpressions ?? [];
-  const fields = term.matchFields ?? [];
-  // An empty term selects nothing.
-  if (expressions.length + fields.length === 0) return false;
-  return (
-    expressions.every((expression) => matchesRequirement(expression, node.labels[expression.key ?? ""])) &&
-    fields.every((field) => field.key === "metadata.name" && matchesRequirement(field, node.name))
-  );
+interface ParsedTerm {
+  readonly selector: Selector;
+  readonly problems: readonly string[];
 }
 
-function matchesRequirement(requirement: corev1.NodeSelectorRequirement, value: string | undefined): boolean {
-  const values = requirement.values ?? [];
-  switch (requirement.operator) {
-    case "In":
-      return value !== undefined && values.includes(value);
-    case "NotIn":
-      return value === undefined || !values.includes(value);
-    case "Exists":
-      return value !== undefined;
-    case "DoesNotExist":
-      return value === undefined;
-    case "Gt":
-    case "Lt": {
-      if (value === undefined || !/^[+-]?\d+$/.test(value) || !/^[+-]?\d+$/.test(values[0] ?? "")) return false;
-      return requirement.operator === "Gt" ? BigInt(value) > BigInt(values[0] ?? "") : BigInt(value) < BigInt(values[0] ?? "");
-    }
-    default:
-      return false;
-  }
+const operators: Readonly<Record<corev1.NodeSelectorOperator, RequirementOperator>> = {
+  In: "in",
+  NotIn: "notin",
+  Exists: "exists",
+  DoesNotExist: "!",
+  Gt: "gt",
+  Lt: "lt",
+};
+
+const parsedTerms = new WeakMap<object, ParsedTerm>();
+
+/** The API server accepts expressions that do not parse, such as `Gt 1.5`. A term with one selects nothing. */
+function parse(expressions: readonly corev1.NodeSelectorRequirement[]): ParsedTerm {
+  return getOrInsert(parsedTerms, expressions, () => {
+    const problems: string[] = [];
+    const requirements = expressions.flatMap(({ key = "", operator, values = [] }, position) => {
+      try {
+        if (!operators[operator]) throw new SelectorError("OPERATOR", `operator: Unsupported value: "${operator}"`);
+        return newRequirement(key, operators[operator], values);
+      } catch (error) {
+        problems.push(...[(error as SelectorError).problems].flat().map((problem) => `matchExpressions[${position}].${problem}`));
+        return [];
+      }
+    });
+    return { problems, selector: problems.length > 0 ? Selector.nothing : Selector.of(requirements) };
+  });
+}
+
+/** Why some of the terms in the list at `path` do not parse. Undefined: all do. */
+export function termsError(terms: readonly (corev1.NodeSelectorTerm | undefined)[] = [], path = ""): string | undefined {
+  const problems = terms.flatMap((term, position) =>
+    term?.matchExpressions ? parse(term.matchExpressions).problems.map((problem) => `${path}[${position}].${problem}`) : [],
+  );
+  return problems.length > 0 ? new SelectorError("PARSE", problems).message : undefined;
+}
+
+export function matchesNodeSelectorTerm({ matchExpressions, matchFields = [] }: corev1.NodeSelectorTerm, node: SelectableNode): boolean {
+  // An empty term selects nothing.
+  return (
+    (matchExpressions?.length ? parse(matchExpressions).selector.matches(node.labels) : matchFields.length > 0) &&
+    matchFields.every(
+      ({ key, operator, values = [] }) => key === "metadata.name" && operator === (values.includes(node.name) ? "In" : "NotIn"),
+    )
+  );
 }
 
 /** Whether the nodeSelector and the required node affinity admit the node. */
