@@ -142,6 +142,7 @@ describeEachRuntime(
 cat /etc/resolv.conf /etc/secret /etc/projected /etc/downward
 touch /data/mine && echo " data"
 touch /etc/all/mine 2>/dev/null || echo read-only
+busybox stat -f -c %T /etc/downward
 busybox df -k /memory | tail -1 | tr -s " " | busybox cut -d" " -f2`;
       const mount = (name: string, mountPath: string, subPath?: string): corev1.VolumeMount => ({
         name,
@@ -187,7 +188,7 @@ busybox df -k /memory | tail -1 | tr -s " " | busybox cut -d" " -f2`;
         (value) => value?.status?.containerStatuses?.[0]?.state?.terminated !== undefined,
       );
       const message = ended?.status?.containerStatuses?.[0]?.state?.terminated?.message;
-      expect(message?.trim().split("\n")).toEqual(["bluehushblueshows data", "read-only", String(48 * 1024)]);
+      expect(message?.trim().split("\n")).toEqual(["bluehushblueshows data", "read-only", "tmpfs", String(48 * 1024)]);
     });
 
     it("keeps what containers did to their directories, and shows a restarted container the present file", async () => {

@@ -50,8 +50,11 @@ export async function isMountPoint(path: string): Promise<boolean> {
   return (await mountsBelow(path)).includes(canonical(path));
 }
 
+/** Linux refuses the option before 6.4, and in a user namespace. */
+let allowsNoSwap = true;
+
 /** `sizeBytes` 0 or absent: the kernel's own bound, half of the host's memory. */
-export function mountTmpfs(
+export async function mountTmpfs(
   path: string,
   options: { readonly mode: number; readonly gid?: number | undefined; readonly sizeBytes?: number },
 ): Promise<void> {
@@ -61,7 +64,16 @@ export function mountTmpfs(
     ...(gid === undefined ? [] : [`gid=${gid}`]),
     ...(sizeBytes > 0 ? [`size=${sizeBytes}`] : []),
   ];
-  return runCommand("mount", ["-t", "tmpfs", "-o", settings.join(","), "tmpfs", path]);
+  const mount = (...more: string[]): Promise<void> =>
+    runCommand("mount", ["-t", "tmpfs", "-o", [...settings, ...more].join(","), "tmpfs", path]);
+  if (allowsNoSwap)
+    try {
+      return await mount("noswap");
+    } catch {
+      // If this fails too, the option was not the cause.
+    }
+  await mount();
+  allowsNoSwap = false;
 }
 
 /** Binds the open file or directory `fd` to `target`: what it names cannot be exchanged meanwhile. */

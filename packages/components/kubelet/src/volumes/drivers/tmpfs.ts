@@ -7,6 +7,7 @@ import { lstatSync, mkdirSync, readlinkSync, symlinkSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { removeTree } from "@lenj/component-base";
 import { isMountPoint, mountTmpfs } from "./mounts.js";
+import { shownIn } from "./plugins/atomic-writer.js";
 
 export class MemoryDirectories {
   readonly #root: string;
@@ -19,8 +20,8 @@ export class MemoryDirectories {
   /** Where the content of the volume at `directory` goes; made when it is not there. */
   async ensure(uid: string, directory: string): Promise<string> {
     const present = lstatSync(directory, { throwIfNoEntry: false });
-    // Earlier kubelets mounted one file system a volume.
-    if (present?.isDirectory() === true && (await isMountPoint(directory))) return directory;
+    // Earlier kubelets mounted one file system a volume, or wrote to the disk. Running containers have that directory.
+    if (present?.isDirectory() === true && (shownIn(directory) !== undefined || (await isMountPoint(directory)))) return directory;
     await (this.#mounted ??= this.#mount());
     // The name of a volume is unique in its pod.
     const place = join(this.#root, uid, basename(directory));

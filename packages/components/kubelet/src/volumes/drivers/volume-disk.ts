@@ -39,7 +39,7 @@ export function openVolumeDisk(
       "empty-dir": announcing(emptyDirPlugin),
       configmap: onDisk,
       secret: inMemory,
-      "downward-api": onDisk,
+      "downward-api": inMemory,
       projected: inMemory,
       csi: announcing(inlinePlugin(csi)),
       claim: announcing(claimPlugin({ objects, preparePath: prepareHostPath, host: { ...host, fileSystems } })),
