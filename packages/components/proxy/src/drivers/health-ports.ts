@@ -37,7 +37,7 @@ export class HealthPorts {
         return;
       }
       const { status, headers, body } = answerServiceHealth(health, this.isProxyHealthy());
-      response.writeHead(status, headers).end(body);
+      response.writeHead(status, { ...headers, "Content-Length": Buffer.byteLength(body) }).end(body);
     });
     try {
       // Without an address: both families, as far as the kernel has them.

@@ -19,7 +19,9 @@ async function get(role: "health" | "metrics", path: string, state: Partial<Prox
   });
   try {
     const response = await fetch(`http://127.0.0.1:${server.port}${path}`);
-    return [response.status, await response.text()];
+    const text = await response.text();
+    expect(response.headers.get("content-length")).toBe(String(text.length));
+    return [response.status, text];
   } finally {
     await server.close();
   }

@@ -18,7 +18,9 @@ export async function serveStatus(options: StatusServerOptions): Promise<{ reado
   const respond = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const { pathname: path } = requestURL(request);
     const send = (status: number, text: string, type = "text/plain; charset=utf-8"): void =>
-      void response.writeHead(status, { "content-type": type, "x-content-type-options": "nosniff" }).end(text);
+      void response
+        .writeHead(status, { "Content-Type": type, "X-Content-Type-Options": "nosniff", "Content-Length": Buffer.byteLength(text) })
+        .end(text);
     if (role === "metrics" && path === "/proxyMode") return send(200, options.mode);
     if (role === "health" && (path === "/healthz" || path === "/livez")) {
       const { status, document } = proxyHealth(path, options.state(), clock.wallMs());
