@@ -54,6 +54,7 @@ describe("runHook()", () => {
     const events = { record: jest.fn() };
     const httpHeaders = ["Authorization", "X-Role"].map((name) => ({ name, value: "a" }));
     await runHook({ ...ports, getHTTP, events }, { httpGet: { port: 80, scheme: "HTTPS", httpHeaders } }, input);
+    expect(getHTTP.mock.calls[0][2]).toEqual({ timeoutMs: 0, sender: "lifecycle" });
     expect(getHTTP.mock.calls[1][0]).toEqual({ port: 80, scheme: "HTTP", httpHeaders: [{ name: "X-Role", value: "a" }] });
     expect(events.record.mock.calls[0][2]).toBe("LifecycleHTTPFallback");
   });

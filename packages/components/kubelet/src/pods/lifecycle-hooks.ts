@@ -1,6 +1,6 @@
 // postStart and preStop hooks. Upstream: pkg/kubelet/lifecycle/handlers.go.
 import { quote } from "@lenj/apimachinery";
-import { delay, emulatedRelease } from "@lenj/base";
+import { delay } from "@lenj/base";
 import { concatBytes, decodeUTF8 } from "@lenj/base/bytes";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { CommandResult } from "../cri/container-runtime.js";
@@ -15,7 +15,7 @@ export interface HookInput {
   readonly container: corev1.Container;
   /** As the runtime reports it. A sandbox in the host's network has none, so its HTTP hooks need a `host`. */
   readonly podIP: string;
-  /** Upper bound; 0: none. */
+  /** Upper bound of a command or a sleep; 0: none. A request lasts as long as its connection. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
 }
@@ -59,7 +59,7 @@ async function runCommand({ cri }: HookPorts, command: readonly string[], input:
 async function sendRequest(ports: HookPorts, action: corev1.HTTPGetAction, input: HookInput): Promise<void> {
   const host = action.host || input.podIP;
   if (host === "") throw new Error("failed to find networking container: the sandbox has no IP address, and the hook names no host");
-  const options = { timeoutMs: input.timeoutMs, userAgent: `kube-lifecycle/${emulatedRelease()}`, signal: input.signal };
+  const options = { timeoutMs: 0, sender: "lifecycle", signal: input.signal } as const;
   try {
     await ports.getHTTP(action, input, options);
   } catch (error) {

@@ -238,7 +238,7 @@ export interface PodEventRecorder {
 export type HookRequest = (
   action: corev1.HTTPGetAction,
   target: { readonly container: corev1.Container; readonly podIP: string },
-  options: { readonly timeoutMs: number; readonly userAgent: string; readonly signal?: AbortSignal | undefined },
+  options: { readonly timeoutMs: number; readonly sender: "lifecycle"; readonly signal?: AbortSignal | undefined },
 ) => Promise<{ readonly code: number }>;
 
 export interface PodPorts {

@@ -1,7 +1,7 @@
 // The four probe handlers. Their messages become events, so they match upstream's.
 
 import { quote } from "@lenj/apimachinery";
-import { emulatedRelease, startDeadline } from "@lenj/base";
+import { startDeadline } from "@lenj/base";
 import { concatBytes, decodeUTF8 } from "@lenj/base/bytes";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { ContainerRuntime } from "../cri/container-runtime.js";
@@ -80,7 +80,7 @@ async function probeHTTP(
   // A request that cannot be built has no result, so it restarts no container.
   originOf(action, target);
   try {
-    const { code, body, bodyProblem } = await getHTTP(network, action, target, { timeoutMs, userAgent: `kube-probe/${emulatedRelease()}` });
+    const { code, body, bodyProblem } = await getHTTP(network, action, target, { timeoutMs, sender: "probe" });
     if (bodyProblem !== undefined) return { result: "error", output: bodyProblem, state: "failure" };
     if (code >= 200 && code < 300) return { result: "success", output: body };
     if (code >= 300 && code < 400) return { result: "warning", output: `Probe terminated redirects, Response body: ${body}` };

@@ -1,7 +1,7 @@
 // One GET as probes and hooks make it. Upstream: pkg/probe/http.
 import { startDeadline } from "@lenj/base";
 import type { corev1, IntOrString } from "@lenj/proto/k8s";
-import { type Header, requestHeaders, requestTarget } from "./core/http-request.js";
+import { type Header, requestHeaders, requestTarget, type Sender } from "./core/http-request.js";
 import type { ProbeNetwork, ProbeReply } from "./prober.js";
 
 /** The most that is read of a response body, which may be endless. */
@@ -38,13 +38,13 @@ export async function getHTTP(
   network: ProbeNetwork,
   action: corev1.HTTPGetAction,
   target: GetTarget,
-  options: { timeoutMs: number; userAgent: string; signal?: AbortSignal | undefined },
+  options: { timeoutMs: number; sender: Sender; signal?: AbortSignal | undefined },
 ): Promise<ProbeReply> {
   const first = { origin: originOf(action, target), path: requestTarget(action.path ?? "") };
-  const headers = requestHeaders(action.httpHeaders ?? [], options.userAgent);
+  const headers = requestHeaders(action.httpHeaders ?? [], options.sender);
   const deadline = options.timeoutMs === 0 ? undefined : startDeadline(network.clock, options.timeoutMs, options.signal);
   const signal = deadline?.signal ?? options.signal ?? new AbortController().signal;
-  return await follow({ ...first, headers }, (hop) => getOnce(network, hop, signal)).finally(() => deadline?.cancel());
+  return await follow({ ...first, headers }, (hop) => getOnce(network, hop, options.sender, signal)).finally(() => deadline?.cancel());
 }
 
 /** An HTTPS request reached a server that speaks plain HTTP. */
@@ -65,7 +65,7 @@ async function follow(first: Hop, get: (hop: Hop) => Promise<ProbeReply>): Promi
     const reply = await get(hop);
     const next = redirectOf(hop.origin + hop.path, reply);
     if (next === undefined || next.hostname !== new URL(first.origin).hostname) return reply;
-    if (redirects + 1 >= redirectsMax) throw new Error(`Get ${JSON.stringify(next.href)}: stopped after ${redirectsMax} redirects`);
+    if (redirects + 1 >= redirectsMax) throw new Error(`Get ${JSON.stringify(reply.location)}: stopped after ${redirectsMax} redirects`);
     // Only a relative redirect keeps a custom Host.
     const isAbsolute = URL.canParse(reply.location ?? "");
     const headers = hop.headers.filter(([name]) => name !== "Referer" && !(isAbsolute && name === "Host"));
@@ -78,18 +78,27 @@ async function follow(first: Hop, get: (hop: Hop) => Promise<ProbeReply>): Promi
 
 function redirectOf(url: string, reply: ProbeReply): URL | undefined {
   if (!redirectCodes.has(reply.code) || reply.location === undefined || reply.location === "") return undefined;
+  const invalid = /^[^?#]*?(%(?![0-9a-f]{2})[^?#]{0,2})/i.exec(reply.location)?.[1];
+  const problem = `Get ${JSON.stringify(url)}: failed to parse Location header ${JSON.stringify(reply.location)}`;
+  if (invalid !== undefined)
+    throw new Error(`${problem}: parse ${JSON.stringify(reply.location)}: invalid URL escape ${JSON.stringify(invalid)}`);
   try {
     const next = new URL(reply.location, url);
     return next.protocol === "http:" || next.protocol === "https:" ? next : undefined;
   } catch {
-    throw new Error(`Get ${JSON.stringify(url)}: failed to parse Location header ${JSON.stringify(reply.location)}`);
+    throw new Error(problem);
   }
 }
 
 /** How OpenSSL reports a response that is no TLS record. */
 const notTLS = ["ERR_SSL_WRONG_VERSION_NUMBER", "ERR_SSL_PACKET_LENGTH_TOO_LONG", "ERR_SSL_RECORD_LAYER_FAILURE"];
 
-async function getOnce(network: ProbeNetwork, { origin, path, headers: own }: Hop, signal: AbortSignal): Promise<ProbeReply> {
+async function getOnce(
+  network: ProbeNetwork,
+  { origin, path, headers: own }: Hop,
+  sender: Sender,
+  signal: AbortSignal,
+): Promise<ProbeReply> {
   const { protocol, hostname, port: given } = new URL(origin);
   const host = hostname.replace(/^\[|\]$/g, "");
   const port = given === "" ? (protocol === "https:" ? 443 : 80) : Number(given);
@@ -97,7 +106,7 @@ async function getOnce(network: ProbeNetwork, { origin, path, headers: own }: Ho
   try {
     const invalid = headers.find(([, value]) => /[^\t -~\x80-\uffff]/.test(value));
     if (invalid !== undefined) throw new Error(`net/http: invalid header field value for "${invalid[0]}"`);
-    return await network.get({ protocol, host, port, path, headers, signal });
+    return await network.get({ protocol, host, port, path, headers, sender, signal });
   } catch (error) {
     const request = `Get ${JSON.stringify(origin + path)}`;
     if (notTLS.includes((error as NodeJS.ErrnoException).code ?? ""))

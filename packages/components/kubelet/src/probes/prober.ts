@@ -1,6 +1,6 @@
 import type { Clock } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
-import type { Header } from "./core/http-request.js";
+import type { Header, Sender } from "./core/http-request.js";
 
 /** `warning` counts as success and is recorded as an event; `error` means that the probe had no result. */
 export interface ProbeOutcome {
@@ -27,6 +27,7 @@ export interface ProbeRequest {
   readonly path: string;
   /** All that are sent, in their order. */
   readonly headers: readonly Header[];
+  readonly sender: Sender;
   readonly signal: AbortSignal;
 }
 

@@ -7,6 +7,7 @@ it.each([
   ["/a b/ü?full=1&x=%20#part", "/a%20b/%C3%BC?full=1&x=%20"],
   ["//health/ready", "/ready"],
   ["http://localhost:8080/ready", "/ready"],
+  ["/a?b\n", "/a%3Fb%0A"],
   ["/100%?x", "/100%25%3Fx"],
 ])("the path %j requests %j", (path, target) => expect(requestTarget(path)).toBe(target));
 

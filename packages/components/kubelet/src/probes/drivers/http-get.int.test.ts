@@ -35,6 +35,7 @@ describe("HTTP probes", () => {
       else if (request.url === "/large") response.writeHead(200, { policy: "x".repeat(40_000) }).end();
       else if (request.url === "/reset") request.socket.resetAndDestroy();
       else if (request.url === "/other") request.socket.end("-ERR unknown command\r\n");
+      else if (request.url === "/to-invalid") redirect("/%zz");
       else if (request.url === "/circle") redirect("/circle");
       // Never ends: what a log or an event stream does.
       else if (request.url === "/stream") response.write("x".repeat(bodyBytesMax + 1));
@@ -56,6 +57,7 @@ describe("HTTP probes", () => {
     ["/to-ok", { result: "success", output: "agent kube-probe/1.36" }],
     ["/to-broken", { result: "failure", output: "HTTP probe failed with statuscode: 500" }],
     ["/to-referer", { result: "success", output: expect.stringMatching(/^http:.*\/to-referer$/) }],
+    ["/to-invalid", { result: "failure", output: expect.stringContaining('invalid URL escape "%zz"') }],
     ["/large", { result: "success", output: "" }],
     ["/reset", { result: "failure", output: expect.stringMatching(/read tcp [\d.:]+->[\d.:]+ read: connection reset by peer$/) }],
     ["/other", { result: "failure", output: expect.stringContaining('malformed HTTP status code "unknown"') }],
@@ -88,10 +90,13 @@ describe("HTTP probes", () => {
     expect((await ask("a\n")).output).toContain('net/http: invalid header field value for "X-Tenant"');
   });
 
-  it("sends the path as it is written, and a repeated header twice", async () => {
+  it.each([
+    ["probe", "Connection close"],
+    ["lifecycle", "Accept-Encoding gzip"],
+  ] as const)("sends the path as it is written, and a repeated header twice: %s", async (sender, last) => {
     const httpHeaders = ["a", "b"].map((value) => ({ name: "x-role", value }));
-    const { body } = await getHTTP(hostNetwork, { port, path: "/a/../raw", httpHeaders }, target, { timeoutMs: 0, userAgent: "t" });
-    expect(body).toBe(`Host 127.0.0.1:${port} User-Agent t Accept */* X-Role a X-Role b Connection close`);
+    const { body } = await getHTTP(hostNetwork, { port, path: "/a/../raw", httpHeaders }, target, { timeoutMs: 0, sender });
+    expect(body).toBe(`Host 127.0.0.1:${port} User-Agent kube-${sender}/1.36 Accept */* X-Role a X-Role b ${last}`);
   });
 
   it("tries a command three times if the runtime cannot run it", async () => {
@@ -145,16 +150,18 @@ describe("HTTP probes", () => {
   );
 
   describeNeeding(["openssl"], "over TLS", () => {
-    it("speaks HTTP/2 where it is offered", async () => {
+    it("speaks HTTP/2 where it is offered, except for a hook", async () => {
       const pem = execFileSync("openssl", "req -x509 -newkey ed25519 -nodes -subj /CN=pod -keyout -".split(" "), { stdio: "pipe" });
       const secure = createSecureServer(
-        { key: pem, cert: pem },
+        { key: pem, cert: pem, allowHTTP1: true },
         (request, response) => void response.end(`${request.httpVersion} ${request.url}`),
       );
       await new Promise<void>((resolve) => secure.listen(0, "127.0.0.1", resolve));
       const httpGet = { scheme: "HTTPS", port: (secure.address() as AddressInfo).port, path: "/ok" } as const;
       const outcome = await runProbe(hostNetwork, undefined as never, { httpGet }, target, 10_000);
+      const hook = await getHTTP(hostNetwork, httpGet, target, { timeoutMs: 10_000, sender: "lifecycle" });
       await new Promise((resolve) => secure.close(resolve));
+      expect(hook.body).toBe("1.1 /ok");
       expect(outcome).toEqual({ result: "success", output: "2.0 /ok" });
     });
   });
@@ -171,7 +178,7 @@ describe("HTTP probes", () => {
   it("gives up on a circle", async () => {
     const { result, output } = await probe("/circle");
     expect(result).toBe("failure");
-    expect(output).toMatch(/stopped after 10 redirects$/);
+    expect(output).toBe('Get "/circle": stopped after 10 redirects');
   });
 
   it("is done with the first part of an answer that does not end", async () => {
@@ -186,7 +193,7 @@ describe("HTTP probes", () => {
     const free = (closed.address() as AddressInfo).port;
     await new Promise((resolve) => closed.close(resolve));
     const get = (more: corev1.HTTPGetAction, timeoutMs: number): Promise<unknown> =>
-      getHTTP(hostNetwork, more, target, { timeoutMs, userAgent: "t" });
+      getHTTP(hostNetwork, more, target, { timeoutMs, sender: "probe" });
     await expect(get({ port: free }, 10_000)).rejects.toThrow(`dial tcp 127.0.0.1:${free}: connect: connection refused`);
     await expect(get({ port, path: "/silent" }, 50)).rejects.toThrow("context deadline exceeded");
   });
