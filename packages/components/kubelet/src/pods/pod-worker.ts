@@ -46,9 +46,6 @@ const deferredRetryMs = 5_000;
 /** That the node has seen a deletion is worth a write of its own only where stopping takes longer. */
 const quickStopMs = 1_000;
 
-/** Others may end a pod by its phase, too. */
-const isToEnd = (pod: corev1.Pod): boolean => pod.metadata?.deletionTimestamp !== undefined || isTerminalPhase(pod.status?.phase);
-
 const sizeOf = ({ sandboxes, containers }: PodRuntimeState): number => sandboxes.length + containers.length;
 
 export class PodWorker {
@@ -91,7 +88,8 @@ export class PodWorker {
     this.uid = podUID(pod);
     this.#syncer = new PodSyncer(ports);
     this.#resizeEvents = new ResizeEvents(ports.events);
-    if (isToEnd(pod)) this.#stage = { name: "stopping", verdict: undefined, graceSeconds: graceSeconds(pod, undefined) };
+    if (pod.metadata?.deletionTimestamp !== undefined || isTerminalPhase(pod.status?.phase))
+      this.#stage = { name: "stopping", verdict: undefined, graceSeconds: graceSeconds(pod, undefined) };
   }
 
   get pod(): corev1.Pod {
@@ -126,7 +124,8 @@ export class PodWorker {
   update(pod: corev1.Pod): void {
     const isNews = hasDesiredStateChanged(this.#pod, pod);
     this.#pod = pod;
-    if (isToEnd(pod)) this.stop({ graceSeconds: graceSeconds(pod, undefined) });
+    // A phase that others write is no order to stop: the status reporter restores ours.
+    if (pod.metadata?.deletionTimestamp !== undefined) this.stop({ graceSeconds: graceSeconds(pod, undefined) });
     if (isNews) this.retry();
   }
 
