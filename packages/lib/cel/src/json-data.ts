@@ -3,7 +3,7 @@
 // J1. What a schema says decides: numbers of `type: number` are doubles, texts with a time format are times.
 // J2. Data that no schema describes is taken as it looks.
 // Source: k8s.io/apiserver pkg/cel/common/valuesunstructured.go.
-import { equalJSON, quote } from "@lenj/base";
+import { equalJSON, floatTextOf, quote } from "@lenj/base";
 import { CelError, noSuchOverload } from "./errors.js";
 import { escapeName, unescapeName } from "./field-names.js";
 import { parseSchemaDuration, parseTime } from "./library/time.js";
@@ -11,8 +11,8 @@ import { UInt } from "./numbers.js";
 import { type CelType, dynType } from "./types.js";
 import { CelObject, isEqual, ListValue, MapValue, type Value } from "./values.js";
 
-/** Values of expressions pass as they are. */
-export function toValue(data: unknown, type: CelType = dynType): Value {
+/** Values of expressions pass as they are. `isFloat` is for a number that was written as one, such as 3.0. */
+export function toValue(data: unknown, type: CelType = dynType, isFloat = false): Value {
   if (data === null || data === undefined) return null;
   if (data instanceof CelObject || data instanceof UInt || data instanceof Uint8Array) return data;
   switch (type.kind) {
@@ -22,7 +22,7 @@ export function toValue(data: unknown, type: CelType = dynType): Value {
       return expect(typeof data === "boolean", data, "bool") as boolean;
     case "int":
       if (typeof data === "bigint") return data;
-      return BigInt(expect(Number.isInteger(data), data, "int") as number);
+      return BigInt(expect(Number.isInteger(data) && !isFloat, data, "int") as number);
     case "uint":
       return new UInt(BigInt(data as number));
     case "double":
@@ -46,7 +46,7 @@ export function toValue(data: unknown, type: CelType = dynType): Value {
     case "bytes":
       return bytesOf(textOf(data));
     default:
-      return untyped(data);
+      return isFloat ? (data as number) : untyped(data);
   }
 }
 
@@ -63,7 +63,11 @@ function fail(message: string): never {
 }
 
 function expect(isRight: boolean, data: unknown, what: string): unknown {
-  return isRight ? data : fail(`invalid data, expected ${what}, got ${Array.isArray(data) ? "[]interface {}" : typeof data}`);
+  return isRight
+    ? data
+    : fail(
+        `invalid data, expected ${what}, got ${Array.isArray(data) ? "[]interface {}" : what === "int" && typeof data === "number" ? "float64" : typeof data}`,
+      );
 }
 
 /** Validation lets a list pass for a string that has a format. */
@@ -105,10 +109,11 @@ class JSONMap extends MapValue {
     const name = isStruct ? unescapeName(key) : key;
     const found = this.data[name];
     if (found === undefined || !Object.hasOwn(this.data, name)) return undefined;
-    if (!isStruct) return toValue(found, this.declared.params[1]);
+    const isFloat = typeof found === "number" && floatTextOf(this.data, name) !== undefined;
+    if (!isStruct) return toValue(found, this.declared.params[1], isFloat);
     // A field that is null counts as absent, and so does what the schema does not describe.
     const type = this.declared.fields?.get(key) ?? this.declared.fields?.get(`__${key}__`);
-    return found === null || type === undefined ? undefined : toValue(found, type);
+    return found === null || type === undefined ? undefined : toValue(found, type, isFloat);
   }
 
   keys(): Iterable<Value> {

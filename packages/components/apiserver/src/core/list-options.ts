@@ -57,7 +57,7 @@ export function parseListOptions(query: URLSearchParams): ListOptions {
 
 /** An int64 of a query. Throws StatusError BadRequest. */
 export function parseInteger(text: string | null): number | undefined {
-  if (text === null || text === "") return undefined;
+  if (text === null) return undefined;
   if (!/^[+-]?\d+$/.test(text)) throw newBadRequest(`strconv.ParseInt: parsing ${JSON.stringify(text)}: invalid syntax`);
   if (BigInt.asIntN(64, BigInt(text)) !== BigInt(text))
     throw newBadRequest(`strconv.ParseInt: parsing ${JSON.stringify(text)}: value out of range`);

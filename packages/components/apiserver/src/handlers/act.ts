@@ -29,7 +29,8 @@ export async function actOn(context: HandlerContext, call: Call, body: Kubernete
     options: writeOptionsDocument("CreateOptions", options),
     track: () => context.managedFields.onCreate(body, { call, options }),
   });
-  if (action !== undefined) return action(context, call, { body, dryRun, validate: admitted.validate });
+  if (action !== undefined)
+    return action(context, call, { body, dryRun, dryRunValues: options.given?.dryRun, validate: admitted.validate });
   checkKeyName(call);
   let validated: Promise<void> | undefined;
   const validate = (object: KubernetesObject): Promise<void> => (validated ??= admitted.validate(object));

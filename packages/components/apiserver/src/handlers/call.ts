@@ -68,7 +68,7 @@ export interface WriteOptions {
   readonly fieldManager: string;
   readonly fieldValidation: "Strict" | "Warn" | "Ignore";
   /** What the client itself gave of them: admission sees that, without defaults. */
-  readonly given?: { readonly fieldManager?: string; readonly fieldValidation?: string };
+  readonly given?: { readonly dryRun?: readonly string[]; readonly fieldManager?: string; readonly fieldValidation?: string };
 }
 
 export interface HandlerTools {

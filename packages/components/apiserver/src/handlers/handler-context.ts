@@ -30,6 +30,8 @@ export type Check = (object: KubernetesObject) => Promise<FieldError[]>;
 export interface Action {
   readonly body: KubernetesObject;
   readonly dryRun: boolean;
+  /** The values of the option, as the client gave them. */
+  readonly dryRunValues?: readonly string[] | undefined;
   /** To be called before the first write. */
   readonly validate: Validate;
 }

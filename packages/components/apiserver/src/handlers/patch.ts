@@ -5,6 +5,7 @@ import {
   applyJSONPatch,
   applyMergePatch,
   applyStrategicMergePatch,
+  cloneJSON,
   isJSONObject,
   type JSONObject,
   type JSONValue,
@@ -14,7 +15,7 @@ import {
   PatchError,
   patchErrorToStatus,
 } from "@lenj/apimachinery";
-import { findDuplicateKeys, parseExactJSON, strictPath } from "@lenj/apimachinery/schema";
+import { findDuplicateKeys, parseRequestJSON, strictPath } from "@lenj/apimachinery/schema";
 import { invariant } from "@lenj/base";
 import { appliedObject, applyObject } from "./apply.js";
 import { apiVersionOf, checkName, normalizePatched, notAMap } from "./body.js";
@@ -27,7 +28,7 @@ const operationKeys: ReadonlySet<string> = new Set(["op", "path", "from", "value
 /** A JSON, merge or strategic merge patch. */
 export function parsePatch(text: string): Pick<PatchRequest, "patch" | "strictProblems" | "syntaxError"> {
   try {
-    const patch = parseExactJSON(text) as JSONValue;
+    const patch = parseRequestJSON(text) as JSONValue;
     const duplicates = [...new Set(findDuplicateKeys(text).map((path) => `duplicate field ${JSON.stringify(strictPath(path))}`))];
     if (!Array.isArray(patch)) return { patch, strictProblems: duplicates };
     const unknown = patch.flatMap((operation, position) =>
@@ -83,7 +84,8 @@ function applyPatch(call: Call, document: JSONObject, request: PatchRequest): JS
       default: {
         const schema = call.endpoint.resource.codec.patchSchema(kindOf(call));
         invariant(schema !== undefined, () => "a built-in kind has no patch schema");
-        return applyStrategicMergePatch(document, mapOf(request.patch ?? {}, ""), schema);
+        // Only this kind of patch takes 3.0 for an integer: the copy forgets how numbers were written.
+        return applyStrategicMergePatch(document, mapOf(cloneJSON(request.patch) ?? {}, ""), schema);
       }
     }
   } catch (error) {

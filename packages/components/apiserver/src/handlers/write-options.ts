@@ -48,6 +48,7 @@ export function checkWriteOptions(raw: RawWriteOptions, kind: WriteOptionsKind, 
     fieldManager: raw.fieldManager !== "" ? raw.fieldManager : defaultFieldManager(userAgent),
     fieldValidation: raw.fieldValidation === "" ? "Warn" : (raw.fieldValidation as WriteOptions["fieldValidation"]),
     given: {
+      ...(raw.dryRun.length > 0 && { dryRun: raw.dryRun }),
       ...(raw.fieldManager !== "" && { fieldManager: raw.fieldManager }),
       ...(raw.fieldValidation !== "" && { fieldValidation: raw.fieldValidation }),
     },

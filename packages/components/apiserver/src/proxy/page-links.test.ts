@@ -13,10 +13,10 @@ async function rewritten(message: IncomingMessage): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-const html = `<!DOCTYPE html><A HREF='x'>stays</A><a class=b href="/a?b=1">é</a><img src=/i.png><script>if (a<b) "/c"</script><p Title="/t">&amp;`;
-const expected = `<!DOCTYPE html><A HREF='x'>stays</A><a class="b" href="/proxy/a?b=1">é</a><img src="/proxy/i.png"><script>if (a<b) "/c"</script><p Title="/t">&amp;`;
+const html = `<!DOCTYPE html><A HREF='x'>stays</A><a class=b href="/a?b=1">é</a><img src=/i.png><script>if (a<b) "/c"</script><p Title="/t'" hidden><br/>&amp;`;
+const expected = `<!DOCTYPE html><a href="x">stays</A><a class="b" href="/proxy/a?b=1">é</a><img src="/proxy/i.png"><script>if (a<b) "/c"</script><p title="/t&#39;" hidden=""><br/>&amp;`;
 
-it("changes links and nothing else", async () => {
+it("changes links and writes start tags anew", async () => {
   expect((await rewritten(page(html, {}))).toString()).toBe(expected);
 });
 

@@ -2,6 +2,7 @@
 import type { IncomingMessage } from "node:http";
 import { pipeline, type Readable, type Transform } from "node:stream";
 import { createDeflateRaw, createGunzip, createGzip, createInflateRaw } from "node:zlib";
+import { ownValue } from "@lenj/apimachinery";
 import { RewritingStream } from "parse5-html-rewriting-stream";
 
 /** Attributes that hold a link, by element. Source: the HTML specification's index of attributes. */
@@ -33,6 +34,8 @@ const linkAttributes: Readonly<Record<string, readonly string[]>> = {
   video: ["poster", "src"],
 };
 
+const entities: Readonly<Record<string, string>> = { "&": "&amp;", "<": "&lt;", ">": "&gt;" };
+
 const codings: Readonly<Record<string, () => readonly [Transform, Transform]>> = {
   gzip: () => [createGunzip(), createGzip()],
   deflate: () => [createInflateRaw(), createDeflateRaw()],
@@ -44,19 +47,16 @@ export function isReadablePage({ headers }: IncomingMessage): boolean {
   return /^text\/html\s*(;|$)/i.test(headers["content-type"] ?? "") && (coding === "" || coding in codings);
 }
 
-/** The page with each link as `rewrite` gives it; everything else stays as it is written. */
+/** The page with each link as `rewrite` gives it; start tags are written anew, as upstream does. */
 export function withRewrittenLinks(page: IncomingMessage, rewrite: (link: string) => string): Readable {
   const rewriter = new RewritingStream();
-  rewriter.on("startTag", (tag, raw) => {
-    let isChanged = false;
-    for (const attribute of tag.attrs) {
-      if (linkAttributes[tag.tagName]?.includes(attribute.name) !== true) continue;
-      const link = rewrite(attribute.value);
-      isChanged ||= link !== attribute.value;
-      attribute.value = link;
-    }
-    if (isChanged) rewriter.emitStartTag(tag);
-    else rewriter.emitRaw(raw);
+  rewriter.on("startTag", ({ tagName, attrs, selfClosing }) => {
+    const attributes = attrs.map(({ prefix, name: local, value }) => {
+      const name = (prefix ? `${prefix}:${local}` : local).toLowerCase();
+      const text = ownValue(linkAttributes, tagName)?.includes(name) === true ? rewrite(value) : value;
+      return ` ${name}="${text.replace(/[&<>"'\r]/g, (character) => entities[character] ?? `&#${character.charCodeAt(0)};`)}"`;
+    });
+    rewriter.emitRaw(`<${tagName.toLowerCase()}${attributes.join("")}${selfClosing ? "/" : ""}>`);
   });
   const ignoreError = (): void => {
     // The last stream is destroyed with the error, and its reader sees it.

@@ -39,7 +39,15 @@ export function rewriteLink(link: string, { prefix, hosts }: PageAddress): strin
   const [, host, path, tail] = /^(?:(?:[a-z][a-z\d+.-]*:)?\/\/([^/?#]*))?([^?#]*)(.*)$/is.exec(link) ?? [];
   if (path === undefined || tail === undefined || (host === undefined && /^[a-z][a-z\d+.-]*:/i.test(link))) return link;
   if ((host !== undefined && !hosts.includes(host)) || !path.startsWith("/")) return link;
-  return `${path === prefix || path.startsWith(`${prefix}/`) ? path : prefix + path}${tail}`;
+  if (path === prefix || path.startsWith(`${prefix}/`)) return path + tail;
+  const decoded = attempt(() => decodeURIComponent(path));
+  if (decoded === undefined) return /%(?![\da-f]{2})/i.test(path) ? link : prefix + path + tail;
+  const segments: string[] = [];
+  for (const segment of (prefix + encodePath(decoded)).split("/")) {
+    if (segment === "..") segments.pop();
+    else if (segment !== "" && segment !== ".") segments.push(segment);
+  }
+  return `/${segments.join("/")}${decoded.endsWith("/") ? "/" : ""}${tail}`;
 }
 
 /** Text that is not percent-encoded means itself. */

@@ -49,7 +49,12 @@ export async function evictPod(context: RegistryContext, call: Call, action: Act
     throw newInvalid({ group: "policy", kind: "Eviction" }, call.name, [
       field.invalid(`deleteOptions.${unsafe}`, true, "can not be set for pod eviction, try after removing the option"),
     ]);
-  if (action.dryRun && eviction.deleteOptions !== undefined) eviction.deleteOptions.dryRun ??= ["All"];
+  if (action.dryRun && eviction.deleteOptions !== undefined) {
+    const asked = action.dryRunValues ?? ["All"];
+    eviction.deleteOptions.dryRun ??= [...asked];
+    const [inQuery, inBody] = [asked.join(" "), eviction.deleteOptions.dryRun.join(" ")];
+    if (inQuery !== inBody) throw newPlainError(`Non-matching dry-run options in request and content: [${inQuery}] and [${inBody}]`);
+  }
   await action.validate(eviction);
   const options = (eviction.deleteOptions ?? (action.dryRun ? { dryRun: ["All"] } : {})) as DeleteOptions;
   checkKeyName(call);

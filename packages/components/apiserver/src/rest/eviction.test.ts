@@ -39,6 +39,14 @@ describe("pods/eviction", () => {
     expect(await write("POST", `${pods}/a/eviction`, eviction)).toMatchObject({ status: "Success" });
   });
 
+  it("refuses a dry run that the query and the body spell differently", async () => {
+    const eviction = { metadata: { name: "a" }, deleteOptions: { dryRun: ["All", "All"] } };
+    expect(await write("POST", `${pods}/a/eviction?dryRun=All`, eviction)).toMatchObject({
+      code: 500,
+      message: "Non-matching dry-run options in request and content: [All] and [All All]",
+    });
+  });
+
   it("waits for the controller's first look, then takes what is allowed and no more", async () => {
     expect(await evict("a")).toMatchObject({
       code: 429,

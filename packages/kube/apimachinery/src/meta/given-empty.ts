@@ -1,5 +1,6 @@
 // Optional lists and maps that a request gave as [] or {}. The normal form leaves them out, but a few of upstream's rules tell them from
 // absent ones. The mark is a symbol, so that JSON, comparisons and copies by cloneJSON do not see it.
+import { withFloatsOf } from "@lenj/base";
 
 const givenEmpty: unique symbol = Symbol("given empty");
 type Marked = Record<string, unknown> & { [givenEmpty]?: readonly string[] };
@@ -29,5 +30,5 @@ export function cloneRequest<T>(value: T): T {
   if (Array.isArray(value)) return value.map(cloneRequest) as T;
   const copy = { ...value } as Marked;
   for (const key of Object.keys(copy)) copy[key] = cloneRequest(copy[key]);
-  return copy as T;
+  return withFloatsOf(value, copy) as T;
 }

@@ -1,7 +1,7 @@
 // JSON patch, RFC 6902, with the error texts of the library upstream uses, and with its liberties, on which clients count:
 // a member that is not there can be replaced, and is null to `copy` and `test`. An index may have a sign and leading zeros, and a negative
 // one counts from the end. Unlike in the RFC, `add` cannot set the whole document.
-import { equalJSON } from "@lenj/base";
+import { equalJSON, floatTextOf, markFloat, withAllFloatsOf } from "@lenj/base";
 import { cloneJSON, isJSONObject, type JSONObject, type JSONValue, ownValue } from "../meta/json.js";
 import { stringifyExactJSON } from "../schema/exact-json.js";
 import { setKey } from "../schema/values.js";
@@ -80,7 +80,7 @@ function applyOperation(document: JSONValue, operation: Operation, copy: (value:
     else add(target, copy(moved), "error while adding value during copy");
     return document;
   }
-  const [path, value] = [pointer("path"), cloneJSON(operation.value ?? null)];
+  const [path, value] = [pointer("path"), withAllFloatsOf(operation.value, cloneJSON(operation.value ?? null))];
   const context = `error in ${op} for path: '${path}'`;
   if (op === "add") add(find(path, `doc is missing path: "${path}"`), value, context);
   else if (op === "remove") remove(find(path, `doc is missing path: "${path}"`), context);
@@ -95,6 +95,8 @@ function applyOperation(document: JSONValue, operation: Operation, copy: (value:
     else if (child(container, key) !== undefined) container.splice(Number(key), 1, value);
     else fail(`replace operation does not apply: doc is missing key: ${path}: missing value`);
   }
+  const written = typeof value === "number" && op !== "test" ? locate(document, path) : undefined;
+  if (written !== undefined) markFloat(written.container, written.key, floatTextOf(operation, "value"));
   return document;
 }
 

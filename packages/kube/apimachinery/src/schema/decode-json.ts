@@ -1,5 +1,5 @@
 import { type Decoded, type DecodeOptions, strictPath } from "./decode.js";
-import { parseExactJSON } from "./exact-json.js";
+import { parseRequestJSON } from "./exact-json.js";
 import { findDuplicateKeys, findKeys, type JSONPath } from "./json-text.js";
 import { decode } from "./normal-form.js";
 import type { Schema, StructSchema } from "./types.js";
@@ -10,7 +10,7 @@ import type { Schema, StructSchema } from "./types.js";
  */
 export function decodeJSON(schema: StructSchema, text: string, options: DecodeOptions = {}): Decoded {
   const isCustom = schema.custom !== undefined;
-  const data = parseExactJSON(text);
+  const data = parseRequestJSON(text);
   // The scan also refuses nesting that would overflow the stack, so it runs first.
   const duplicates = options.unknownFields === true ? duplicateFieldErrors(schema, findDuplicateKeys(text)) : [];
   const decoded = decode(schema, data, options);

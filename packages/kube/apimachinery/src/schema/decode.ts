@@ -8,7 +8,8 @@
 // N4. The first value that does not fit ends the pass with upstream's words; unknown fields never do.
 // Source: sigs.k8s.io/json, encoding/json of Go; k8s.io/apimachinery pkg/runtime/serializer/json.
 
-import { formatDurationNs, messageOf } from "@lenj/base";
+import { floatTextOf, formatDurationNs, messageOf } from "@lenj/base";
+import { encodeBase64 } from "@lenj/base/bytes";
 import { markGivenEmpty } from "../meta/given-empty.js";
 import { cloneJSON } from "../meta/json.js";
 import { canonicalQuantity } from "../quantity/quantity.js";
@@ -45,6 +46,7 @@ export function decodeDeclared(schema: StructSchema, value: unknown, options: De
   return { object, strictErrors: pass.strictErrors };
 }
 
+type Range = readonly [min: number, max: number];
 type JSONRecord = Readonly<Record<string, unknown>>;
 
 class DecodePass {
@@ -71,7 +73,7 @@ class DecodePass {
         known++;
         this.#owner = schema;
         this.#path.push(field.name);
-        if (given !== null) this.#field(field, given, out);
+        if (given !== null && !isZeroTime(field.schema, given)) this.#field(field, input, out);
         else this.#absent(field, out);
         this.#path.pop();
       } else {
@@ -100,8 +102,8 @@ class DecodePass {
     return known;
   }
 
-  #field(field: FieldSchema, given: unknown, out: Record<string, unknown>): void {
-    let result = this.value(field.schema, given);
+  #field(field: FieldSchema, input: JSONRecord, out: Record<string, unknown>): void {
+    let result = this.#member(field.schema, input, field.name);
     const isUnset = field.presence !== "given" && field.presence !== "or-null" && isZero(field.schema, result);
     if (isUnset) {
       if (this.fillDefaults && field.default !== undefined) result = cloneJSON(field.default);
@@ -125,8 +127,9 @@ class DecodePass {
     }
   }
 
-  /** `value` is neither null nor undefined. */
-  value(schema: Schema, value: unknown): unknown {
+  /** The member is neither null nor undefined. */
+  #member(schema: Schema, owner: object, key: string | number): unknown {
+    const value = (owner as JSONRecord)[key];
     switch (schema.type) {
       case "struct":
         return this.struct(schema, value);
@@ -136,7 +139,7 @@ class DecodePass {
         const out: unknown[] = new Array(value.length);
         for (let i = 0; i < value.length; i++) {
           this.#path.push(i);
-          out[i] = value[i] === null ? this.#zeroElement(items) : this.value(items, value[i]);
+          out[i] = value[i] === null ? this.#zeroElement(items) : this.#member(items, value, i);
           this.#path.pop();
         }
         return out;
@@ -144,7 +147,7 @@ class DecodePass {
       case "map":
         return this.#map(schema, value);
       default:
-        return this.#scalar(schema, value);
+        return this.#scalar(schema, value, typeof value === "number" ? floatTextOf(owner, key) : undefined);
     }
   }
 
@@ -154,7 +157,7 @@ class DecodePass {
     for (const key of sortedKeys(value)) {
       const element = (value as JSONRecord)[key];
       this.#path.push(`.${key}`);
-      setKey(out, key, element === null ? this.#zeroElement(schema.values) : this.value(schema.values, element));
+      setKey(out, key, element === null ? this.#zeroElement(schema.values) : this.#member(schema.values, value, key));
       this.#path.pop();
     }
     return out;
@@ -167,7 +170,7 @@ class DecodePass {
     return schema.type === "list" ? [] : schema.type === "map" ? {} : zeroOf(schema);
   }
 
-  #scalar(schema: ScalarSchema, value: unknown): unknown {
+  #scalar(schema: ScalarSchema, value: unknown, floatText: string | undefined): unknown {
     switch (schema.type) {
       case "string":
         if (typeof value !== "string") throw this.#mismatch(schema, value);
@@ -176,22 +179,24 @@ class DecodePass {
         if (typeof value !== "boolean") throw this.#mismatch(schema, value);
         return value;
       case "int32":
-        return this.#integer(schema, value, -0x80000000, 0x7fffffff);
+        return this.#integer(schema, value, int32Range, floatText);
       case "int64":
         // Only integers that a double cannot hold are bigints, and the parsers have checked their range.
-        return typeof value === "bigint" ? value : this.#integer(schema, value, -(2 ** 63), 2 ** 63 - 1024);
+        return typeof value === "bigint" ? value : this.#integer(schema, value, int64Range, floatText);
       case "double":
         if (typeof value === "bigint") return Number(value);
         if (typeof value !== "number") throw this.#mismatch(schema, value);
         return value;
       case "int-or-string":
         if (typeof value === "string") return value;
-        return this.#integer(int32Schema, value, -0x80000000, 0x7fffffff);
+        return this.#integer(int32Schema, value, int32Range, floatText);
       case "quantity":
         if (typeof value === "bigint") return quantityText(String(value));
         if (typeof value !== "string" && typeof value !== "number") throw new SchemaError("TYPE_MISMATCH", quantityFormat);
-        return quantityText(value);
+        return quantityText(floatText ?? value);
       case "bytes":
+        if (Array.isArray(value))
+          return encodeBase64(Uint8Array.from(value, (byte, i) => this.#integer(byteSchema, byte ?? 0, [0, 255], floatTextOf(value, i))));
         return canonicalBase64(this.#text(schema, value));
       case "time":
         return canonicalTime(this.#text(stringSchema, value));
@@ -226,8 +231,9 @@ class DecodePass {
     return value;
   }
 
-  #integer(schema: ScalarSchema, value: unknown, min: number, max: number): number {
+  #integer(schema: ScalarSchema, value: unknown, [min, max]: Range, floatText: string | undefined): number {
     if (typeof value !== "number" && typeof value !== "bigint") throw this.#mismatch(schema, value);
+    if (floatText !== undefined) throw this.#mismatch(schema, value, `number ${floatText}`);
     if (typeof value === "bigint" || value < min || value > max)
       throw this.#mismatchOf(schema.goType, value, `number ${value}`, "OUT_OF_RANGE");
     if (!Number.isInteger(value)) throw this.#mismatch(schema, value, `number ${value}`);
@@ -271,6 +277,14 @@ const typeMetaFields: readonly string[] = ["kind", "apiVersion"];
 const emptyObject: JSONRecord = Object.freeze({});
 const stringSchema: ScalarSchema = { type: "string", goType: "string", name: undefined, strings: undefined, nested: undefined };
 const int32Schema: ScalarSchema = { type: "int32", goType: "int32", name: undefined, strings: undefined, nested: undefined };
+const byteSchema: ScalarSchema = { ...int32Schema, goType: "uint8" };
+const int32Range: Range = [-0x80000000, 0x7fffffff];
+const int64Range: Range = [-(2 ** 63), 2 ** 63 - 1024];
+
+/** Go's zero time stands for none. */
+function isZeroTime({ type }: Schema, value: unknown): boolean {
+  return type === "time" ? value === "0001-01-01T00:00:00Z" : type === "micro-time" && value === "0001-01-01T00:00:00.000000Z";
+}
 
 /** Path steps as strict errors show them: `spec.containers[0].image`. Map keys come with a leading dot of their own. */
 export function strictPath(path: readonly (string | number)[]): string {

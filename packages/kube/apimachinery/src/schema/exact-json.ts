@@ -1,6 +1,7 @@
 // JSON whose integers stay exact: those that a double cannot hold, up to 64 bits, are bigints in memory. The api-server carries such
 // numbers through untouched. The engine's own parser and printer do the work whenever no number is that long.
 
+import { markFloat } from "@lenj/base";
 import { SchemaError } from "./errors.js";
 import { describeSyntaxError } from "./json-syntax.js";
 import { withoutLoneSurrogates } from "./json-text.js";
@@ -8,15 +9,26 @@ import { setKey } from "./values.js";
 
 /** The shortest integer beyond 2^53 has 16 digits. Digits inside names, uids and digests rarely match. */
 const longNumber = /(?:^|[\s:,[])-?\d{16,}(?:$|[\s,}\]])/;
+/** A fraction of zeros, or an exponent. */
+const wholeFloat = /[:,[]\s*-?\d+(?:\.0+|(?:\.\d+)?e[-+]?\d+)\s*[,}\]]/i;
 const int64Min = -(2n ** 63n);
 const int64Max = 2n ** 63n - 1n;
 
 /** As JSON.parse, with bigints for integers beyond 2^53. Throws SchemaError MALFORMED_JSON, TOO_DEEP. */
-export function parseExactJSON(given: string): unknown {
+export function parseExactJSON(text: string): unknown {
+  return parse(text, false);
+}
+
+/** As parseExactJSON, and marks the numbers that are written as floats for floatTextOf. */
+export function parseRequestJSON(text: string): unknown {
+  return parse(text, wholeFloat.test(text));
+}
+
+function parse(given: string, marksFloats: boolean): unknown {
   const text = withoutLoneSurrogates(given);
   try {
     const plain: unknown = JSON.parse(text);
-    return longNumber.test(text) ? new ExactReader(text).value() : plain;
+    return marksFloats || longNumber.test(text) ? new ExactReader(text, marksFloats).value() : plain;
   } catch (error) {
     if (error instanceof RangeError) throw new SchemaError("TOO_DEEP", "exceeded max depth", { cause: error });
     throw new SchemaError("MALFORMED_JSON", describeSyntaxError(text), { cause: error });
@@ -42,11 +54,14 @@ function print(value: unknown): string {
   return `{${members.map(([key, member]) => `${JSON.stringify(key)}:${print(member)}`).join(",")}}`;
 }
 
-const token = /[\s,:]*([{}[\]]|"(?:[^"\\]|\\.)*"|[^\s,:{}[\]"]+)/y;
+const token = /[\s,:]*([{}[\]]|"[^"\\]*(?:\\.[^"\\]*)*"|[^\s,:{}[\]"]+)/y;
 
 /** Reads text that is known to be valid. */
 class ExactReader {
-  constructor(private readonly text: string) {
+  constructor(
+    private readonly text: string,
+    private readonly marksFloats: boolean,
+  ) {
     token.lastIndex = 0;
   }
 
@@ -58,15 +73,23 @@ class ExactReader {
     return token.exec(this.text)?.[1] as string;
   }
 
+  #member(owner: object, key: string | number, first: string): unknown {
+    if (this.marksFloats) markFloat(owner, key, /^-?\d+[.e]/i.test(first) ? first : undefined);
+    return this.#from(first);
+  }
+
   #from(first: string): unknown {
     if (first === "[") {
       const items: unknown[] = [];
-      for (let next = this.#next(); next !== "]"; next = this.#next()) items.push(this.#from(next));
+      for (let next = this.#next(); next !== "]"; next = this.#next()) items.push(this.#member(items, items.length, next));
       return items;
     }
     if (first === "{") {
       const object: Record<string, unknown> = {};
-      for (let next = this.#next(); next !== "}"; next = this.#next()) setKey(object, JSON.parse(next) as string, this.value());
+      for (let next = this.#next(); next !== "}"; next = this.#next()) {
+        const key = JSON.parse(next) as string;
+        setKey(object, key, this.#member(object, key, this.#next()));
+      }
       return object;
     }
     return /^-?\d+$/.test(first) ? exactInteger(first) : JSON.parse(first);

@@ -23,7 +23,7 @@ export { structuralSchema } from "./custom/struct-view.js";
 export { type Decoded, strictPath } from "./decode.js";
 export { decodeJSON } from "./decode-json.js";
 export { isSchemaError, SchemaError } from "./errors.js";
-export { parseExactJSON, stringifyExactJSON, withoutBigints } from "./exact-json.js";
+export { parseExactJSON, parseRequestJSON, stringifyExactJSON, withoutBigints } from "./exact-json.js";
 export { findDuplicateKeys } from "./json-text.js";
 export { patchSchemaOf } from "./lookup.js";
 export { decode } from "./normal-form.js";

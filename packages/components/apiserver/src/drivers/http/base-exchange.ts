@@ -3,6 +3,7 @@ import type { IncomingHttpHeaders, IncomingMessage } from "node:http";
 import type { Readable } from "node:stream";
 import { getOrInsert } from "@lenj/base";
 import type { ClientCertificate, RequestHeaders } from "../../auth/ports.js";
+import { parseQuery } from "../../core/query.js";
 import { certificateOf } from "../client-certificate.js";
 
 export interface RequestHead {
@@ -46,7 +47,7 @@ export class BaseExchange {
     this.method = method;
     this.path = mark < 0 ? url : url.slice(0, mark);
     this.rawQuery = mark < 0 ? "" : url.slice(mark);
-    this.query = new URLSearchParams(this.rawQuery);
+    this.query = parseQuery(this.rawQuery);
     this.remoteAddress = peer.address;
     this.clientCertificate = peer.certificate;
   }

@@ -6,7 +6,7 @@
 // R3. All rules of an object share one budget; when it is used up, that is the last error.
 // Source: k8s.io/apiextensions-apiserver pkg/apiserver/schema/cel/{compilation,validation}.go.
 
-import { attempt, quote, trimSpace } from "@lenj/base";
+import { attempt, floatTextOf, quote, trimSpace } from "@lenj/base";
 import {
   CelCompileError,
   CelCostError,
@@ -127,6 +127,8 @@ export function runRules(root: RuleNode, value: unknown, start: Partial<Pick<Pla
 
 interface Place {
   readonly value: unknown;
+  /** The value is a number that was written as a float. */
+  readonly isFloat?: boolean;
   readonly old: unknown;
   readonly path: string;
   readonly tracked: Correlated | undefined;
@@ -165,7 +167,8 @@ class RuleRun implements RuleFindings {
       const isMeta = path === "" && (key === "apiVersion" || key === "kind");
       const before = isJSONObject(old) && Object.hasOwn(old, key) ? old[key] : undefined;
       const next = isMeta ? { tracked: undefined, parent: undefined } : { tracked: tracked?.field(key), parent };
-      return this.visit(property ?? node.additional, { value: child, old: before, path: below, ...next });
+      const isFloat = floatTextOf(value, key) !== undefined;
+      return this.visit(property ?? node.additional, { value: child, isFloat, old: before, path: below, ...next });
     });
   }
 
@@ -182,7 +185,7 @@ class RuleRun implements RuleFindings {
       wrong("validation failed due to running out of cost budget, no further validation rules will be run");
       return false;
     }
-    const self = valueOrError(place.value, node);
+    const self = valueOrError(place.value, node, place.isFloat);
     const hasOld = place.old !== undefined && place.old !== null;
     const oldSelf = hasOld ? valueOrError(place.old, node) : undefined;
     // A messageExpression sees oldSelf only where a rule reads it, and never as an optional.
@@ -285,9 +288,9 @@ function errorOf(
 }
 
 /** Validation of the schema lets some values of a wrong type pass. */
-function valueOrError(data: unknown, { props, type }: RuleNode): Value | CelError {
+function valueOrError(data: unknown, { props, type }: RuleNode, isFloat = false): Value | CelError {
   try {
-    const value = toValue(data, type);
+    const value = toValue(data, type, isFloat);
     if (props["x-kubernetes-int-or-string"] !== true || typeof value === "string" || typeof value === "bigint") return value;
     return new CelError("invalid data, expected XIntOrString value to be either a string or integer");
   } catch (error) {

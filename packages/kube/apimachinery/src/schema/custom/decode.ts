@@ -6,7 +6,7 @@
 // C2. Keys come sorted. The result shares nothing with the input.
 // C3. decode(decode(x)) equals decode(x).
 // Source: k8s.io/apiextensions-apiserver pkg/apiserver/schema/{pruning,defaulting,objectmeta}, customresource_handler.go.
-import { succeeds } from "@lenj/base";
+import { floatTextOf, succeeds, withFloatsOf } from "@lenj/base";
 import { formatBadValue } from "../../field/field-error.js";
 import { isJSONObject } from "../../meta/json.js";
 import { type Decoded, type DecodeOptions, decodeDeclared } from "../decode.js";
@@ -39,8 +39,8 @@ export function decodeCustom(form: CustomForm, value: unknown, options: DecodeOp
 }
 
 /** How upstream's accessors word a value of another type. */
-export function accessorError(path: string, value: unknown, expected: string): string {
-  return `.${path} accessor error: ${typeof value === "string" ? value : formatBadValue(value)} is of the type ${goKind(value)}, expected ${expected}`;
+export function accessorError(path: string, value: unknown, expected: string, kind: string = goKind(value)): string {
+  return `.${path} accessor error: ${typeof value === "string" ? value : formatBadValue(value)} is of the type ${kind}, expected ${expected}`;
 }
 
 function goKind(value: unknown): string {
@@ -87,6 +87,7 @@ class CustomPass {
     if (Array.isArray(value)) {
       const items = itemsOf(props);
       result = value.map((item, i) => {
+        checkFinite(value, i);
         const path = `${at.path}[${i}]`;
         const isMissing = item === null && items?.nullable !== true && hasDefault(items);
         return isMissing ? this.#default(items, path) : this.#value(item, items, { path, mode: here.mode });
@@ -105,6 +106,7 @@ class CustomPass {
     for (const key of keysWithDefaults(input, props)) {
       const path = at.path === "" ? key : `${at.path}.${key}`;
       const given = Object.hasOwn(input, key) ? input[key] : undefined;
+      checkFinite(input, key);
       const property = propertyOf(props, key);
       const schema = property ?? additionalOf(props);
       // Null for a field that may not be null says the same as nothing.
@@ -124,7 +126,7 @@ class CustomPass {
         this.#unknown.add(path);
       }
     }
-    return out;
+    return withFloatsOf(input, out);
   }
 
   #default(property: JSONSchemaProps, path: string): unknown {
@@ -158,19 +160,20 @@ class CustomPass {
   #objectMeta(given: unknown, path: string, isSilent: boolean): Record<string, unknown> {
     const { objectMeta } = this.form;
     try {
-      const { object, strictErrors } = decodeDeclared(objectMeta, given, { unknownFields: true });
+      // The copy has no marks: upstream prints metadata again before it reads it, so 1.0 is an integer here.
+      const { object, strictErrors } = decodeDeclared(objectMeta, isJSONObject(given) ? { ...given } : given, { unknownFields: true });
       if (object["creationTimestamp"] === null) delete object["creationTimestamp"];
       const unknown = path === "metadata" ? this.#metaUnknown : this.#embeddedMetaUnknown;
       if (this.#silent === 0 && !isSilent)
         for (const error of strictErrors) unknown.push(`${path}.${error.slice('unknown field "'.length, -1)}`);
       return object;
     } catch (error) {
-      if (!(isSchemaError(error, "TYPE_MISMATCH") || isSchemaError(error, "OUT_OF_RANGE"))) throw error;
+      if (!isSchemaError(error) || error.code === "TOO_DEEP") throw error;
       if (this.options.repairsMetadata === true && isJSONObject(given)) {
         const sound = Object.entries(given).filter(([name, value]) => succeeds(() => decodeDeclared(objectMeta, { [name]: value }, {})));
         return this.#objectMeta(Object.fromEntries(sound), path, true);
       }
-      if (path === "metadata") throw error;
+      if (path === "metadata") throw error.code === "NO_OBJECT" ? new SchemaError("TYPE_MISMATCH", error.message) : error;
       throw new SchemaError("TYPE_MISMATCH", `${path}: Invalid value: ${formatBadValue(given)}: ${error.message}`, { cause: error });
     }
   }
@@ -178,6 +181,15 @@ class CustomPass {
 
 /** What a definition without a schema allows: anything. */
 const preserving: JSONSchemaProps = { type: "object", "x-kubernetes-preserve-unknown-fields": true };
+
+function checkFinite(owner: object, key: string | number): void {
+  const value: unknown = Reflect.get(owner, key);
+  if (value === Infinity || value === -Infinity)
+    throw new SchemaError(
+      "TYPE_MISMATCH",
+      `json: cannot unmarshal number ${floatTextOf(owner, key) ?? value} into Go value of type float64`,
+    );
+}
 
 function hasDefault(props: JSONSchemaProps | undefined): props is JSONSchemaProps {
   return props?.default !== undefined && props.default !== null;

@@ -1,5 +1,7 @@
 // Validation of a custom resource as a whole: what an api-server asks of its objects beside their metadata.
 // Source: k8s.io/apiextensions-apiserver pkg/registry/customresource/{strategy,status_strategy,validator}.go.
+
+import { floatTextOf } from "@lenj/base";
 import { type FieldError, formatBadValue, invalid } from "../../field/field-error.js";
 import { isJSONObject } from "../../meta/json.js";
 import type { KubernetesObject } from "../../meta/object.js";
@@ -79,10 +81,10 @@ function validateScale(object: KubernetesObject, scale: CustomScalePaths | undef
   const errors: FieldError[] = [];
   for (const path of [scale.specReplicasPath, scale.statusReplicasPath]) {
     if (path === undefined) continue;
-    const { value, problem } = valueAt(object, path);
+    const { value, problem, isFloat } = valueAt(object, path);
     if (problem !== undefined) errors.push(invalid(path, 0, problem));
-    else if (value !== undefined && !Number.isInteger(value))
-      errors.push(invalid(path, 0, accessorError(path.replace(/^\./, ""), value, "int64")));
+    else if (value !== undefined && (isFloat || !Number.isInteger(value)))
+      errors.push(invalid(path, 0, accessorError(path.replace(/^\./, ""), value, "int64", isFloat ? "float64" : undefined)));
     else if ((value as number) < 0) errors.push(invalid(path, value, "should be a non-negative integer"));
     else if ((value as number) > replicasMax) errors.push(invalid(path, value, `should be less than or equal to ${replicasMax}`));
   }
@@ -93,15 +95,17 @@ function validateScale(object: KubernetesObject, scale: CustomScalePaths | undef
   return wrong === undefined ? errors : [...errors, invalid(scale.labelSelectorPath, "", wrong)];
 }
 
-function valueAt(object: unknown, path: string): { value?: unknown; problem?: string } {
+function valueAt(object: unknown, path: string): { value?: unknown; problem?: string; isFloat?: boolean } {
   const steps = path.replace(/^\./, "").split(".");
   let value = object;
+  let isFloat = false;
   for (const [i, step] of steps.entries()) {
     if (value === undefined || value === null) return {};
     if (!isJSONObject(value)) return { problem: accessorError(steps.slice(0, i).join("."), value, "map[string]interface{}") };
+    isFloat = floatTextOf(value, step) !== undefined;
     value = (value as Record<string, unknown>)[step];
   }
-  return { value };
+  return { value, isFloat };
 }
 
 /** Errors after which rules in CEL would only repeat what is wrong: they are not run, and this is said instead. */
