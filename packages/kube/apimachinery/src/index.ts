@@ -5,7 +5,7 @@ export * as field from "./field/field-error.js";
 export * from "./field/field-error.js";
 export { FieldPath } from "./field/path.js";
 export { compileJSONPath, JSONPathError, type JSONPathQuery } from "./json-path/json-path.js";
-export { semanticEqual } from "./meta/equality.js";
+export { equalByAmount, semanticEqual } from "./meta/equality.js";
 export { generateUID } from "./meta/generate-name.js";
 export { cloneRequest, isGivenEmpty } from "./meta/given-empty.js";
 export { formatGoValue } from "./meta/go-value.js";

@@ -1,4 +1,4 @@
-import { semanticEqual } from "../meta/equality.js";
+import { equalByAmount } from "../meta/equality.js";
 import { hasGivenEmpty } from "../meta/given-empty.js";
 import type { GroupVersionKind, KubernetesObject } from "../meta/object.js";
 import { defaultTable } from "../table/columns.js";
@@ -63,7 +63,7 @@ export function coreUnknownFieldLabel(label: string): string {
 
 /** Everything but metadata and status counts as desired state. */
 export function specChanges(object: KubernetesObject, old: KubernetesObject): boolean {
-  return !semanticEqual(desiredState(object), desiredState(old));
+  return !equalByAmount(desiredState(object), desiredState(old));
 }
 
 /** For the kinds that upstream compares as Go values: an empty list or map differs from the absent one that is stored. */

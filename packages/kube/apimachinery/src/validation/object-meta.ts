@@ -3,7 +3,7 @@
 import { utf8Length } from "@lenj/base/bytes";
 import { type FieldError, forbidden, invalid, required, tooLong } from "../field/field-error.js";
 import { FieldPath } from "../field/path.js";
-import { semanticEqual } from "../meta/equality.js";
+import { equalByAmount } from "../meta/equality.js";
 import { type ManagedFieldsEntry, type ObjectMeta, type OwnerReference, parseAPIVersion } from "../meta/object.js";
 import { validateLabels } from "./labels.js";
 import { isDNS1123Label, isQualifiedName, type NameRule } from "./names.js";
@@ -13,7 +13,7 @@ const annotationsBytesMax = 256 * 1024;
 
 /** Both values must mean the same; the error shows the new one. */
 export function validateImmutable(value: unknown, old: unknown, path: FieldPath): FieldError[] {
-  return semanticEqual(value, old) ? [] : [invalid(path, value, immutableMessage)];
+  return equalByAmount(value, old) ? [] : [invalid(path, value, immutableMessage)];
 }
 
 export function validateNonNegative(value: number | undefined, path: FieldPath): FieldError[] {

@@ -3,6 +3,7 @@ import {
   column,
   defineResource,
   defineTable,
+  equalByAmount,
   type FieldError,
   FieldPath,
   formatLabels,
@@ -10,7 +11,6 @@ import {
   name,
   notSupported,
   required,
-  semanticEqual,
   statusSubresource,
   validateImmutable,
   validateNonNegative,
@@ -43,14 +43,14 @@ export const daemonSet = defineResource<appsv1.DaemonSet>({
   strategy: withStatus({
     prepareForCreate: (object) => setTemplateGeneration(object, Math.max(templateGenerationOf(object), 1)),
     prepareForUpdate: (object, old) =>
-      setTemplateGeneration(object, templateGenerationOf(old) + Number(!semanticEqual(object.spec?.template, old.spec?.template))),
+      setTemplateGeneration(object, templateGenerationOf(old) + Number(!equalByAmount(object.spec?.template, old.spec?.template))),
     validateCreate: validate,
     validateUpdate: (object, old) => [
       ...validateImmutable(object.spec?.selector, old.spec?.selector, specPath.child("selector")),
       ...validate(object),
     ],
     warningsOnCreate: ({ spec }) => podTemplateWarnings(spec?.template),
-    warningsOnUpdate: ({ spec }, old) => (semanticEqual(spec?.template, old.spec?.template) ? [] : podTemplateWarnings(spec?.template)),
+    warningsOnUpdate: ({ spec }, old) => (equalByAmount(spec?.template, old.spec?.template) ? [] : podTemplateWarnings(spec?.template)),
   }),
   subresources: [
     statusSubresource<appsv1.DaemonSet>(gvk, {

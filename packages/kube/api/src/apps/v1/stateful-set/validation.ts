@@ -1,6 +1,7 @@
 // Source: kubernetes pkg/apis/apps/validation (StatefulSet).
 import {
   cloneJSON,
+  equalByAmount,
   type FieldError,
   FieldPath,
   forbidden,
@@ -8,7 +9,6 @@ import {
   isDNS1123Label,
   notSupported,
   required,
-  semanticEqual,
   validateNonNegative,
   validateNotOver100Percent,
   validatePositiveIntOrPercent,
@@ -102,7 +102,7 @@ export function validateStatefulSetUpdate(object: appsv1.StatefulSet, old: appsv
   const errors = validateSpec(object.spec ?? ({} as appsv1.StatefulSetSpec));
   const rest = (spec: object | undefined): object =>
     Object.fromEntries(Object.entries(spec ?? {}).filter(([field]) => !(mutableFields as readonly string[]).includes(field)));
-  if (!semanticEqual(rest(object.spec), rest(old.spec))) {
+  if (!equalByAmount(rest(object.spec), rest(old.spec))) {
     errors.push(
       forbidden(
         specPath,

@@ -2,6 +2,7 @@
 
 import {
   cloneJSON,
+  equalByAmount,
   type FieldError,
   FieldPath,
   forbidden,
@@ -13,7 +14,6 @@ import {
   notSupported,
   Quantity,
   required,
-  semanticEqual,
   validateImmutable,
   validateLabelSelector,
 } from "@lenj/apimachinery";
@@ -54,7 +54,7 @@ function validateDataSources({ dataSource, dataSourceRef }: corev1.PersistentVol
   if (dataSource === undefined || dataSourceRef === undefined) return errors;
   const { namespace, ...local } = dataSourceRef;
   if (namespace) errors.push(invalid(path, "dataSource", "may not be specified when dataSourceRef.namespace is specified"));
-  else if (!semanticEqual(dataSource, local)) errors.push(invalid(path, "dataSource", "must match dataSourceRef"));
+  else if (!equalByAmount(dataSource, local)) errors.push(invalid(path, "dataSource", "must match dataSourceRef"));
   return errors;
 }
 
@@ -105,7 +105,7 @@ export function validateClaimUpdate(claim: corev1.PersistentVolumeClaim, old: co
     if (size !== undefined && rest.resources?.requests !== undefined) rest.resources.requests["storage"] = size;
     rest.volumeAttributesClassName = before.volumeAttributesClassName;
   }
-  if (!semanticEqual(rest, before))
+  if (!equalByAmount(rest, before))
     errors.push(
       forbidden(
         specPath,

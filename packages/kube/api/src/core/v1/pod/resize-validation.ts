@@ -1,5 +1,5 @@
 // What the resize subresource may change in a pod. Source: kubernetes pkg/apis/core/validation (ValidatePodResize).
-import { type FieldError, FieldPath, forbidden, invalid, Quantity, semanticEqual, sparingStored } from "@lenj/apimachinery";
+import { equalByAmount, type FieldError, FieldPath, forbidden, invalid, Quantity, sparingStored } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { hasFeature } from "../../../features.js";
 import { mirrorAnnotation } from "../pod-spec/annotation-validation.js";
@@ -48,19 +48,19 @@ export function validateResize(pod: corev1.Pod, old: corev1.Pod): FieldError[] {
         ...validateMemoryLimit(container, before, at.child("resources")),
       );
   for (const { container, before, at, isInit, isFixed } of changes.sort((a, b) => Number(a.isInit) - Number(b.isInit))) {
-    if (isFixed && !semanticEqual(container, before))
+    if (isFixed && !equalByAmount(container, before))
       errors.push(forbidden(specPath, "resources for non-sidecar init containers are immutable"));
     else if (!isOnlyResized(container, before))
       errors.push(
         forbidden(isInit ? at : specPath, `only cpu and memory resources ${isInit ? "for init or sidecar containers " : ""}are mutable`),
       );
     const restarts = container.resizePolicy?.filter(({ restartPolicy }) => restartPolicy === "RestartContainer") ?? [];
-    if (isInit && !isFixed && container.restartPolicy !== "Always" && !semanticEqual(container, before))
+    if (isInit && !isFixed && container.restartPolicy !== "Always" && !equalByAmount(container, before))
       errors.push(
         ...restarts.map(() => forbidden(at, "non-sidecar init containers with a resize policy of RestartContainer cannot be resized")),
       );
   }
-  const isAllowed = errors.length > 0 || isOwn || semanticEqual(spec.resources, oldSpec.resources);
+  const isAllowed = errors.length > 0 || isOwn || equalByAmount(spec.resources, oldSpec.resources);
   return isAllowed ? errors : [forbidden(specPath, "only cpu and memory resources are mutable")];
 }
 
@@ -106,7 +106,7 @@ function validateKept({ resources }: Sized, old: Sized | undefined, path: FieldP
 
 /** Upstream leaves the new container's claims out of the comparison, so a container that has claims is never resized. */
 function isOnlyResized({ resources, resizePolicy }: corev1.Container, old: corev1.Container | undefined): boolean {
-  return hasSameOthers({ resources: { ...resources, claims: undefined } }, old) && semanticEqual(resizePolicy, old?.resizePolicy);
+  return hasSameOthers({ resources: { ...resources, claims: undefined } }, old) && equalByAmount(resizePolicy, old?.resizePolicy);
 }
 
 /** Whether all but the amounts of cpu and memory is equal. */
@@ -117,5 +117,5 @@ function hasSameOthers(sized: Sized, old: Sized = {}): boolean {
     { ...limits, ...masked },
     claims,
   ]);
-  return semanticEqual(now, before);
+  return equalByAmount(now, before);
 }

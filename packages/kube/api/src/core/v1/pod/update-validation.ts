@@ -1,6 +1,6 @@
 // What may change in a pod. Source: kubernetes pkg/apis/core/validation (ValidatePodUpdate, ValidatePodEphemeralContainersUpdate).
 
-import { cloneJSON, type FieldError, FieldPath, forbidden, invalid, required, semanticEqual, sparingStored } from "@lenj/apimachinery";
+import { cloneJSON, equalByAmount, type FieldError, FieldPath, forbidden, invalid, required, sparingStored } from "@lenj/apimachinery";
 import type { corev1 } from "@lenj/proto/k8s";
 import { describeDifference } from "../../../validation/difference.js";
 import { mirrorAnnotation, validatePodAnnotationUpdates } from "../pod-spec/annotation-validation.js";
@@ -34,10 +34,10 @@ export function validatePodUpdate(pod: corev1.Pod, old: corev1.Pod): FieldError[
   errors.push(...deadline);
   if (deadline.length > 0 && spec.activeDeadlineSeconds !== undefined) return errors;
   errors.push(...validateAddedTolerations(spec, oldSpec), ...validateRemovedGates(spec, oldSpec));
-  if (semanticEqual(spec, oldSpec)) return errors;
+  if (equalByAmount(spec, oldSpec)) return errors;
   if ((oldSpec.schedulingGates ?? []).length > 0) errors.push(...validateNarrowing(spec, oldSpec));
   const rest = withoutMutable(spec, oldSpec);
-  if (!semanticEqual(rest, oldSpec))
+  if (!equalByAmount(rest, oldSpec))
     errors.push(
       forbidden(specPath, `pod updates may not change fields other than ${updatableFields}\n${describeDifference(oldSpec, rest)}`),
     );
@@ -67,7 +67,7 @@ function validateAddedTolerations(spec: corev1.PodSpec, old: corev1.PodSpec): Fi
   const at = specPath.child("tolerations");
   const kept = (old.tolerations ?? []).every((toleration) =>
     (spec.tolerations ?? []).some((candidate) =>
-      semanticEqual({ ...candidate, tolerationSeconds: undefined }, { ...toleration, tolerationSeconds: undefined }),
+      equalByAmount({ ...candidate, tolerationSeconds: undefined }, { ...toleration, tolerationSeconds: undefined }),
     ),
   );
   if (!kept) return [forbidden(at, "existing toleration can not be modified except its tolerationSeconds")];
@@ -104,7 +104,7 @@ function withoutMutable(spec: corev1.PodSpec, old: corev1.PodSpec): corev1.PodSp
     rest.nodeSelector = old.nodeSelector;
     const nodeAffinity = old.affinity?.nodeAffinity;
     if (rest.affinity !== undefined || nodeAffinity !== undefined) rest.affinity = { ...rest.affinity, nodeAffinity };
-    if (old.affinity === undefined && semanticEqual(rest.affinity, {})) rest.affinity = undefined;
+    if (old.affinity === undefined && equalByAmount(rest.affinity, {})) rest.affinity = undefined;
   }
   return rest;
 }
@@ -129,10 +129,10 @@ function validateNarrowing(spec: corev1.PodSpec, old: corev1.PodSpec): FieldErro
   for (const [position, before] of oldTerms.entries()) {
     const term = terms[position] ?? {};
     // An empty term matches no node, so adding to it would widen the selector.
-    const isNarrower = semanticEqual(before, {})
-      ? semanticEqual(term, {})
+    const isNarrower = equalByAmount(before, {})
+      ? equalByAmount(term, {})
       : (["matchExpressions", "matchFields"] as const).every((field) =>
-          semanticEqual(term[field]?.slice(0, before[field]?.length ?? 0), before[field]),
+          equalByAmount(term[field]?.slice(0, before[field]?.length ?? 0), before[field]),
         );
     if (!isNarrower) errors.push(invalid(at.index(position), term, "only additions are allowed (no mutations or deletions)"));
   }
@@ -147,7 +147,7 @@ export function validateEphemeralContainersUpdate(pod: corev1.Pod, old: corev1.P
   for (const container of old.spec?.ephemeralContainers ?? []) {
     const now = pod.spec?.ephemeralContainers?.find((candidate) => candidate.name === container.name);
     if (now === undefined) errors.push(forbidden(at, `existing ephemeral containers "${container.name}" may not be removed\n`));
-    else if (!semanticEqual(now, container))
+    else if (!equalByAmount(now, container))
       errors.push(
         forbidden(at, `existing ephemeral containers "${container.name}" may not be changed\n${describeDifference(container, now)}`),
       );
