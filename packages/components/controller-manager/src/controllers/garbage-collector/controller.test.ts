@@ -326,3 +326,12 @@ it("keeps an object whose reference gets another name with the same UID", async 
   expect(left(cluster)).toEqual([1, 1, 1]);
   await cluster.close();
 });
+
+it("keeps an object whose reference has a name that cannot be looked up", async () => {
+  const cluster = await chain();
+  const ownerReferences = [{ apiVersion: "apps/v1", kind: "Deployment", name: "shop/web", uid: "gone" }];
+  await cluster.client.create(resources.pods, podNamed("stray", { ownerReferences }));
+  await cluster.pass(1_000);
+  expect(left(cluster)).toEqual([1, 1, 2]);
+  await cluster.close();
+});

@@ -9,6 +9,7 @@
 //      later stays until the owner is reconciled again.
 // No defineController: it works on uids of every resource there is, and each step hangs on what the api-server answers to the last.
 // Source: pkg/controller/garbagecollector.
+import { isPathSegmentName } from "@lenj/apimachinery";
 import { ignoring } from "@lenj/base";
 import {
   type EventRecorder,
@@ -256,6 +257,8 @@ class GarbageCollector {
       const entry = this.#catalog.findServed(owner.apiVersion, owner.kind);
       // A cluster-scoped object cannot name a namespaced owner. As upstream, it is then never collected.
       if (entry === undefined || (entry.namespaced && node.namespace === undefined)) return undefined;
+      // client-go sends no request for such a name.
+      if (isPathSegmentName(owner.name).length > 0) return undefined;
       if (this.#isSolid(node, owner)) {
         states.set(owner.uid, "solid");
         continue;

@@ -1,5 +1,6 @@
 // Token controller: fills Secrets of type kubernetes.io/service-account-token and removes them with their ServiceAccount.
 // Source: pkg/controller/serviceaccount/tokens_controller.go.
+import { isPathSegmentName } from "@lenj/apimachinery";
 import { ignoring } from "@lenj/base";
 import { type Informer, isNotFound, objectName, resources } from "@lenj/client";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
@@ -46,6 +47,8 @@ export function createTokenController(context: ControllerContext): Controller {
       const object = secrets.lister.getByKey(key);
       if (object === undefined || object.metadata?.deletionTimestamp !== undefined) return undefined;
       const { namespace = "", name = "", annotations = {} } = object.metadata ?? {};
+      // client-go sends no request for such a name, so the Secret stays.
+      if (isPathSegmentName(annotations[ACCOUNT_NAME] ?? "").length > 0) return undefined;
       const account = await liveAccount(namespace, annotations[ACCOUNT_NAME] ?? "", annotations[ACCOUNT_UID], signal);
       const sign = ({ metadata }: corev1.ServiceAccount): string =>
         signer.sign({ namespace, serviceAccountName: metadata?.name ?? "", serviceAccountUID: metadata?.uid ?? "", secretName: name });
