@@ -1,12 +1,13 @@
 // The sockets of probes and hooks.
 import { once } from "node:events";
+import { type RequestOptions, request as requestHTTP } from "node:http";
 import { connect, isIP, type Socket } from "node:net";
-import { addAbortSignal } from "node:stream";
+import type { Readable } from "node:stream";
 import { connect as connectTLS, type TLSSocket } from "node:tls";
-import { getOrInsert, readStart, SystemClock } from "@lenj/base";
+import { quote } from "@lenj/apimachinery";
+import { getOrInsert, readStart, responseTo, SystemClock } from "@lenj/base";
 import { bodyBytesMax, formatHost } from "../http-get.js";
 import type { ProbeNetwork, ProbeReply, ProbeRequest } from "../prober.js";
-import { type HTTPResponse, readResponse } from "./http1-response.js";
 
 export const hostNetwork: ProbeNetwork = {
   clock: new SystemClock(),
@@ -34,8 +35,14 @@ async function handshake({ host, port, sender, signal }: ProbeRequest): Promise<
   return socket;
 }
 
-/** Node.js writes each character of an HTTP/2 header as one byte. */
+/** Go's limit. That of Node.js, 16 KiB, is too small for some pages. */
+const maxHeaderSize = 10 << 20;
+/** Node.js writes each character of a request's head as one byte. */
 const asBytes = (text: string): string => Buffer.from(text).toString("latin1");
+
+interface Response extends Pick<ProbeReply, "code" | "location"> {
+  readonly stream: Readable;
+}
 
 async function get(request: ProbeRequest): Promise<ProbeReply> {
   const secure = request.protocol === "https:" ? await handshake(request) : undefined;
@@ -43,36 +50,46 @@ async function get(request: ProbeRequest): Promise<ProbeReply> {
   // A hook has no timeout, so only this ends its request to a pod that has vanished.
   socket.setKeepAlive(true, 15_000);
   try {
-    const { body, ...head } = await (secure?.alpnProtocol === "h2" ? getHTTP2 : getHTTP1)(request, socket);
+    const { stream, ...head } = await (secure?.alpnProtocol === "h2" ? getHTTP2 : getHTTP1)(request, socket);
     const timeout = "context deadline exceeded (Client.Timeout or context cancellation while reading body)";
-    return await readStart(body, bodyBytesMax - 1).then(
-      (start) => ({ ...head, body: start.toString("utf8", 0, bodyBytesMax) }),
-      (error: Error) => ({ ...head, body: "", bodyProblem: request.signal.aborted ? timeout : error.message }),
+    return await readStart(stream, bodyBytesMax - 1).then(
+      (body) => ({ ...head, body: body.toString("utf8", 0, bodyBytesMax) }),
+      () => ({ ...head, body: "", bodyProblem: request.signal.aborted ? timeout : "unexpected EOF" }),
     );
   } finally {
     socket.destroy();
   }
 }
 
-function getHTTP1({ path, headers, signal }: ProbeRequest, socket: Socket): Promise<HTTPResponse> {
-  const lines = [`GET ${path} HTTP/1.1`, ...headers.map(([name, value]) => `${name}: ${value.trim()}`)];
-  addAbortSignal(signal, socket).write(`${lines.join("\r\n")}\r\n\r\n`);
-  return readResponse(received(socket));
-}
-
-async function* received(socket: Socket): AsyncGenerator<Buffer> {
-  if (socket.connecting) await once(socket, "connect");
+async function getHTTP1({ path, headers, signal }: ProbeRequest, socket: Socket): Promise<Response> {
+  const ends = (): string =>
+    `${formatHost(socket.localAddress ?? "")}:${socket.localPort}->${formatHost(socket.remoteAddress ?? "")}:${socket.remotePort}`;
   // A socket that was reset has forgotten its addresses.
-  const route = `${formatHost(socket.localAddress ?? "")}:${socket.localPort}->${formatHost(socket.remoteAddress ?? "")}:${socket.remotePort}`;
-  try {
-    yield* socket;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== "ECONNRESET") throw error;
-    throw new Error(`read tcp ${route}: read: connection reset by peer`, { cause: error });
-  }
+  let route = socket.connecting ? "" : ends();
+  socket.once("connect", () => (route = ends()));
+  const options: RequestOptions = { path: asBytes(path), setHost: false, signal, createConnection: () => socket };
+  const request = requestHTTP({ ...options, insecureHTTPParser: true, maxHeaderSize });
+  // Otherwise Node.js adds one of its own.
+  request.removeHeader("Connection");
+  for (const [name, value] of headers) request.appendHeader(name, asBytes(value.trim()));
+  // Node.js has an event of its own for the status 101.
+  request.once("upgrade", (response) => request.emit("response", response));
+  const stream = await responseTo(request).catch((error: NodeJS.ErrnoException & { rawPacket?: Buffer }) => {
+    if (error.code === "ECONNRESET" && error.syscall === "read") throw new Error(`read tcp ${route}: read: connection reset by peer`);
+    if (error.code !== "HPE_INVALID_CONSTANT") throw error;
+    throw new Error(`net/http: HTTP/1.x transport connection broken: malformed HTTP ${malformedPart(error.rawPacket?.toString() ?? "")}`);
+  });
+  return { code: stream.statusCode ?? 0, location: stream.headers.location, stream };
 }
 
-async function getHTTP2({ host, port, path, headers, signal }: ProbeRequest, socket: Socket): Promise<HTTPResponse> {
+/** What Go objects to in the response of a server that speaks another protocol. */
+function malformedPart(text: string): string {
+  const [first = "", code] = (text.split(/\r?\n/, 1)[0] ?? "").split(/ +/);
+  if (code === undefined) return `response ${quote(first)}`;
+  return /^\d{3}$/.test(code) ? `version ${quote(first)}` : `status code ${quote(code)}`;
+}
+
+async function getHTTP2({ host, port, path, headers, signal }: ProbeRequest, socket: Socket): Promise<Response> {
   const http2 = await import("node:http2");
   // The stream gets the errors of its session.
   const session = http2.connect(`https://${formatHost(host)}:${port}`, { createConnection: () => socket }).on("error", () => undefined);
@@ -86,6 +103,6 @@ async function getHTTP2({ host, port, path, headers, signal }: ProbeRequest, soc
   );
   return new Promise((resolve, reject) => {
     stream.on("error", reject).once("close", () => reject(new Error("unexpected EOF")));
-    stream.once("response", (head) => resolve({ code: head[":status"] ?? 0, location: head.location, body: stream }));
+    stream.once("response", (head) => resolve({ code: head[":status"] ?? 0, location: head.location, stream }));
   });
 }

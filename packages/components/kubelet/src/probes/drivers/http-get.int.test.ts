@@ -36,6 +36,7 @@ describe("HTTP probes", () => {
       else if (request.url === "/reset") request.socket.resetAndDestroy();
       else if (request.url === "/other") request.socket.end("-ERR unknown command\r\n");
       else if (request.url === "/to-invalid") redirect("/%zz");
+      else if (request.url === "/socket") response.writeHead(101, { connection: "upgrade", upgrade: "websocket" }).end();
       else if (request.url === "/circle") redirect("/circle");
       // Never ends: what a log or an event stream does.
       else if (request.url === "/stream") response.write("x".repeat(bodyBytesMax + 1));
@@ -58,6 +59,7 @@ describe("HTTP probes", () => {
     ["/to-broken", { result: "failure", output: "HTTP probe failed with statuscode: 500" }],
     ["/to-referer", { result: "success", output: expect.stringMatching(/^http:.*\/to-referer$/) }],
     ["/to-invalid", { result: "failure", output: expect.stringContaining('invalid URL escape "%zz"') }],
+    ["/socket", { result: "failure", output: "HTTP probe failed with statuscode: 101" }],
     ["/large", { result: "success", output: "" }],
     ["/reset", { result: "failure", output: expect.stringMatching(/read tcp [\d.:]+->[\d.:]+ read: connection reset by peer$/) }],
     ["/other", { result: "failure", output: expect.stringContaining('malformed HTTP status code "unknown"') }],
