@@ -258,7 +258,9 @@ describeNeeding(nodeNeeds("lenj"), "the end of pods", () => {
       );
     await node.call("shutDown");
     expect((await story("shutdown")).slice(-2)).toEqual(["plain flushed", "critical flushed"]);
-    for (const name of names) expect((await read(name))?.status).toMatchObject({ phase: "Failed", reason: "Terminated" });
+    // Their containers exit with 0, so only the condition tells why they ended.
+    const conditions = expect.arrayContaining([expect.objectContaining({ type: "DisruptionTarget", reason: "TerminationByKubelet" })]);
+    for (const name of names) expect((await read(name))?.status).toMatchObject({ phase: "Succeeded", conditions });
     await node.create("pods", pod("late", [program("late", "shutdown")]));
     await node.until(
       () => read("late"),
