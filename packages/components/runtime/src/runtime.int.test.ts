@@ -242,6 +242,10 @@ describeNeeding(["root", "ip", "nft", "busybox"], "runtime on a node of namespac
     expect(textOf(await logOf(containerId))).toBe("up\nterm");
   }, 30_000);
 
+  it("fails the start in a relative working directory", async () => {
+    await expect(start(await run(), ["true"], { workingDir: "app" })).rejects.toThrow("Cwd must be an absolute path");
+  }, 30_000);
+
   it("fails the start for a variable with a NUL, and the creation for a target that has exited", async () => {
     const sandbox = await run();
     await expect(start(sandbox, ["true"], { envs: [{ key: "A", value: Buffer.from("\0") }] })).rejects.toThrow("contains nul byte");

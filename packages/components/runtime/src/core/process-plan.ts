@@ -64,7 +64,7 @@ export function planProcess(inputs: ProcessInputs): ProcessSpec {
   const argv = planArguments(config, image);
   const account = planAccount(inputs);
   const env = planEnvironment(inputs, account);
-  const workingDirectory = absolute(config.workingDir || image.WorkingDir || "/");
+  const workingDirectory = config.workingDir || absolute(image.WorkingDir || "/");
   const capabilities = planPrivileges(context, privileges);
   return {
     argv,

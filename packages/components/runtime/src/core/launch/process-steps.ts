@@ -70,6 +70,7 @@ export function emitAppArmor(program: Program, { appArmorProfile }: ProcessSpec)
 
 /** Ends in execve, or at the program's failure label. `diesWithParent`: SIGKILL when the process that waits for it dies. */
 export function emitProcess(program: Program, spec: ProcessSpec, diesWithParent: boolean): void {
+  if (!spec.workingDirectory.startsWith("/")) throw new RuntimeError("UNKNOWN", "Cwd must be an absolute path");
   program.call("umask", [0o022]);
   if (spec.workingDirectory !== "/") program.call("chdir", [program.text(spec.workingDirectory)], { note: spec.workingDirectory });
   if (spec.noNewPrivileges) program.call("prctl", [PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0], { note: "no_new_privs" });
