@@ -1,5 +1,5 @@
 import { gunzipSync } from "node:zlib";
-import { builtinResources } from "@lenj/api";
+import { builtinResources, withFeatures } from "@lenj/api";
 import { formatYAML } from "@lenj/apimachinery/yaml";
 import { startTestAssembly, type TestAssembly } from "../testing/test-assembly.js";
 import { type TestAnswer, TestFront } from "../testing/test-front.js";
@@ -10,7 +10,7 @@ const metadataOnly = ";as=PartialObjectMetadataList;v=v1;g=meta.k8s.io";
 let test: TestAssembly;
 let front: TestFront;
 beforeAll(async () => {
-  test = await startTestAssembly({ declarations: builtinResources });
+  test = await startTestAssembly({ declarations: withFeatures(builtinResources, "1.36", () => true) });
   front = new TestFront(test);
   for (let n = 100; n < 400; n += 1) {
     const body = { metadata: { name: `c${n}`, labels: { rest: `${n % 100}` } }, data: { long: "é".repeat(300), text: " a\nb []\n\n" } };
@@ -22,6 +22,12 @@ afterAll(() => test.close());
 
 const list = (query: string, accept = "application/json"): Promise<TestAnswer> =>
   front.request("GET", `${path}?${query}`, { headers: { accept } });
+
+it("has null for the rows of an empty table only if the kind has no columns of its own", async () => {
+  const headers = { accept: "application/json;as=Table;v=v1;g=meta.k8s.io" };
+  const rowsOf = async (plural: string) => (await front.request("GET", `/api/v1/${plural}`, { headers })).document["rows"];
+  expect([await rowsOf("limitranges"), await rowsOf("secrets")]).toEqual([null, []]);
+});
 
 describe.each([
   ["labelSelector=rest=99", 3],

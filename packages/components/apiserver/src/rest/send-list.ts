@@ -94,7 +94,7 @@ function encodeList({ call, answer }: ListRequest, result: ListResult, { encodin
   const { apiVersion } = transform;
   if (transform.as === "Table") {
     const options = { apiVersion, includeObject: includeObjectOf(exchange), nowMs: answer.nowMs() };
-    const rows = states.length === 0 && declaration.table === defaultTable ? null : [];
+    const rows = states.length === 0 && declaration.table.columns === defaultTable.columns ? null : [];
     return asText({ ...tableOf(declaration, [], metadata, options), rows }, (object) => tableRowOf(declaration, object, options));
   }
   const kind = { ...parseAPIVersion(apiVersion), kind: "PartialObjectMetadataList" };
