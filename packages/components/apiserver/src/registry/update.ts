@@ -98,6 +98,7 @@ async function planUpdate(
   const { object, check, validate } = await update.propose(copy, old);
   checkVersion(call, object, old);
   const extension = subresource === undefined ? resource.extension : undefined;
+  const stored = { ...old };
   // From here on, validating admission included, the old object is the one that a client would read.
   if (subresource === undefined) Object.assign(old, declaration.decorate?.(old));
   const finish = (await extension?.beginUpdate?.(object, old, call, update.dryRun)) ?? nothingToFinish;
@@ -105,7 +106,7 @@ async function planUpdate(
     const strategy = subresource?.strategy ?? declaration.strategy;
     const objects = { object, old, context: contextOf(call, context, update.dryRun) };
     await slicer.stage(object, () => prepareUpdate(declaration, strategy, objects));
-    const steps = validateUpdateInSteps(declaration, strategy, objects, await check?.(object));
+    const steps = validateUpdateInSteps(declaration, strategy, { ...objects, stored }, await check?.(object));
     for (const warning of await slicer.run(object, steps, call.signal)) call.warnings.add(warning);
     keepTimesOfNoChange(object, old);
     await validate(object);

@@ -46,11 +46,11 @@ export function prepareUpdate<T extends KubernetesObject>(
   if (meta.deletionGracePeriodSeconds === undefined) assign(meta, "deletionGracePeriodSeconds", oldMeta.deletionGracePeriodSeconds);
 }
 
-/** `found`: errors that the caller has found in the prepared object. */
+/** `stored`: `old` without what reading adds to it. `found`: errors that the caller has found in the prepared object. */
 export function* validateUpdateInSteps<T extends KubernetesObject>(
   declaration: ResourceDeclaration<T>,
   strategy: UpdateStrategy<T>,
-  { object, old, context }: { object: T; old: T; context: RequestContext },
+  { object, old, stored = old, context }: { object: T; old: T; stored?: T; context: RequestContext },
   found: readonly FieldError[] = [],
 ): Steps<string[]> {
   const [meta, oldMeta] = [metadataOf(object), metadataOf(old)];
@@ -58,6 +58,7 @@ export function* validateUpdateInSteps<T extends KubernetesObject>(
   const after = isCustom ? object : withoutNulls(object);
   yield;
   const before = isCustom ? old : withoutNulls(old);
+  const asStored = (): T => (isCustom ? stored : withoutNulls(stored));
   // Custom resources have their own ratcheting, and a subresource may refuse an object as such.
   const sparesAll = !isCustom && (strategy === declaration.strategy || strategy.keepsGeneration === true);
   const errors = [
@@ -68,7 +69,7 @@ export function* validateUpdateInSteps<T extends KubernetesObject>(
       (message) => invalid("metadata.generateName", meta.generateName, message),
     ),
     ...(declaration.needsQualifiedFinalizers === true ? validateFinalizerDomains(meta, oldMeta) : []),
-    ...(yield* newErrors((changed) => kindErrors(strategy, changed, before, context), after, before, sparesAll)),
+    ...(yield* newErrors((changed) => kindErrors(strategy, changed, before, context), after, asStored, sparesAll)),
   ];
   if (errors.length > 0) throw newInvalid(kindInErrors(declaration), meta.name ?? "", errors);
   const warnings = strategy.warningsOnUpdate?.(after, before, context) ?? [];
@@ -86,11 +87,11 @@ function* kindErrors<T extends KubernetesObject>(
 }
 
 /** Leaves out the errors that the stored object has too: it was accepted by an earlier release, and must stay writable and deletable. */
-function* newErrors<T>(validate: (object: T) => Steps<FieldError[]>, after: T, before: T, sparesAll: boolean): Steps<FieldError[]> {
+function* newErrors<T>(validate: (object: T) => Steps<FieldError[]>, after: T, asStored: () => T, sparesAll: boolean): Steps<FieldError[]> {
   const errors = yield* validate(after);
   const isSpared = ({ sparesStored }: FieldError): boolean => sparesAll || sparesStored === true;
   if (!errors.some(isSpared)) return errors;
-  const stored = (yield* validate(before)).filter(isSpared);
+  const stored = (yield* validate(asStored())).filter(isSpared);
   return errors.filter((error) => !stored.some(({ field, body }) => field === error.field && body === error.body));
 }
 
