@@ -217,6 +217,8 @@ describe("listObjects()", () => {
 
   it("selects by fields and refuses unknown ones", async () => {
     expect((await list({ fieldSelector: "metadata.name=b" })).names).toEqual(["b"]);
+    expect((await list({ fieldSelector: "metadata.name=a,metadata.name=b" })).names).toEqual([]);
+    expect((await list({ fieldSelector: "metadata.namespace=default,metadata.namespace=other" })).names).toEqual([]);
     expect((await list({ fieldSelector: "metadata.name!=b,metadata.namespace=default" })).names).toEqual(["a", "c", "d", "e"]);
     expect((await refusal(() => list({ fieldSelector: "x=y" }))).reason).toBe("BadRequest");
   });

@@ -34,11 +34,11 @@ export function selectionOf(
   const indexed = declaration.selectableFields.find(({ isIndexed }) => isIndexed === true);
   // What the key says already need not be asked again.
   const asked = terms.filter(
-    ({ field, operator }) =>
+    ({ field, operator, value }) =>
       !(
         operator === "=" &&
-        ((field === "metadata.name" && isPinned && name === pinned) ||
-          (field === "metadata.namespace" && keyPrefix !== "" && call.namespace === ""))
+        ((field === "metadata.name" && isPinned && value === name) ||
+          (field === "metadata.namespace" && keyPrefix !== "" && value === namespace))
       ),
   );
   return {
