@@ -47,3 +47,16 @@ export function formatFixed(value: number, precision: number): string {
 
 /** Unlike trim(), it removes U+0085 and keeps U+FEFF. */
 export const trimSpace = (text: string): string => /\P{White_Space}(?:.*\P{White_Space})?/su.exec(text)?.[0] ?? "";
+
+/** As Go's URL.EscapedPath: a path that is escaped correctly stays as it is, and any other is decoded and escaped anew. */
+export function escapePath(path: string): string {
+  if (/^[\w\-.~!$&'()*+,;=:@/%[\]]*$/.test(path)) return path;
+  return path.replace(/%([0-9a-fA-F]{2})|./gsu, (text, hex?: string) =>
+    [...(hex === undefined ? new TextEncoder().encode(text) : [Number.parseInt(hex, 16)])].map(escapeByte).join(""),
+  );
+}
+
+function escapeByte(byte: number): string {
+  const character = String.fromCharCode(byte);
+  return /[\w\-.~$&+,/:;=@]/.test(character) ? character : `%${byte.toString(16).toUpperCase().padStart(2, "0")}`;
+}

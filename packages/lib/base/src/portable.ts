@@ -15,7 +15,7 @@ export { compareStrings } from "./compare-strings.js";
 export { SystemClock } from "./drivers/system-clock.js";
 export { attempt, coded, hasCode, ignoring, messageOf, succeeds } from "./errors.js";
 export { floatTextOf, markFloat, withAllFloatsOf, withFloatsOf } from "./float-text.js";
-export { formatFixed, formatGoFloat, quote, trimSpace } from "./go-text.js";
+export { escapePath, formatFixed, formatGoFloat, quote, trimSpace } from "./go-text.js";
 export { Heap } from "./heap.js";
 export { InvariantError, invariant, unreachable } from "./invariant.js";
 export { canonicalJSON, equalJSON } from "./json.js";

@@ -1,6 +1,5 @@
 // URLs as a request line may name them: absolute, or a path. The engine's own URL class mends what Go's parser refuses.
-import { messageOf, parseZonedIP, quote } from "@lenj/base";
-import { encodeUTF8 } from "@lenj/base/bytes";
+import { escapePath, messageOf, parseZonedIP, quote } from "@lenj/base";
 
 export interface RequestURL {
   /** Equal for equal URLs. */
@@ -33,7 +32,12 @@ export function parseRequestURL(text: string): RequestURL | string {
   const hostname = host.slice(0, port?.index).replace(/^\[(.*)\]$/, "$1");
   const isOpaque = scheme !== "" && !rest.startsWith("/");
   return {
-    text: scheme.toLowerCase() + text.slice(scheme.length).replace(/^([^#]*)#$/s, "$1"),
+    text:
+      (scheme && `${scheme.toLowerCase()}:`) +
+      (isOpaque ? rest : rest.replace(/^(\/\/[^/?#]*)?([^?#]*)/, (_, head = "", tail: string) => head + escapePath(tail))).replace(
+        /^([^#]*)#$/s,
+        "$1",
+      ),
     scheme: scheme.toLowerCase(),
     host,
     hostname,
@@ -85,19 +89,6 @@ function hostProblem(host: string, scheme: string): string | undefined {
   } catch (error) {
     return `invalid host: ${messageOf(error)}`;
   }
-}
-
-/** As it is when nothing in it needs a percent sign. */
-function escapePath(path: string): string {
-  if (/^[\w\-.~!$&'()*+,;=:@/%[\]]*$/.test(path)) return path;
-  return path.replace(/%([0-9a-fA-F]{2})|./gsu, (text, hex?: string) =>
-    [...(hex === undefined ? encodeUTF8(text) : [Number.parseInt(hex, 16)])].map(escapeByte).join(""),
-  );
-}
-
-function escapeByte(byte: number): string {
-  const character = String.fromCharCode(byte);
-  return /[\w\-.~$&+,/:;=@]/.test(character) ? character : `%${byte.toString(16).toUpperCase().padStart(2, "0")}`;
 }
 
 function parseQuery(query: string): [string, string][] {

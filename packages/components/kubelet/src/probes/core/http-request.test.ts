@@ -5,6 +5,8 @@ it.each([
   ["ready", "/ready"],
   ["/a/../ready", "/a/../ready"],
   ["/a b/ü?full=1&x=%20#part", "/a%20b/%C3%BC?full=1&x=%20"],
+  ["/a%2Fb(c)", "/a%2Fb(c)"],
+  ["/a%2Fb (c)", "/a/b%20%28c%29"],
   ["//health/ready", "/ready"],
   ["http://localhost:8080/ready", "/ready"],
   ["/a?b\n", "/a%3Fb%0A"],

@@ -1,5 +1,5 @@
 // The path and the headers of a probe or hook, as Go's client sends them. Upstream: pkg/probe/http/request.go.
-import { compareStrings, emulatedRelease } from "@lenj/base";
+import { compareStrings, emulatedRelease, escapePath } from "@lenj/base";
 import { encodeUTF8 } from "@lenj/base/bytes";
 import type { corev1 } from "@lenj/proto/k8s";
 
@@ -13,9 +13,7 @@ export function requestTarget(text: string): string {
   const [, path = "", query = ""] = /^(?:(?:[a-z][a-z0-9+.-]*:)?\/\/(?!\/)[^/?#]*)?([^?#]*)(\?[^#]*)?/i.exec(text) ?? [];
   // What is not a valid URL is a path as a whole.
   const isInvalid = /%(?![0-9a-f]{2})/i.test(path) || /[^ -~\x80-\uffff]/.test(text);
-  const target = isInvalid
-    ? text.replace(/[^\w.~$&+,/:;=@-]+/g, percentEncode)
-    : path.replace(/[^\w.~$&+,/:;=@!'()*[\]%-]+/g, percentEncode) + query;
+  const target = isInvalid ? text.replace(/[^\w.~$&+,/:;=@-]+/g, percentEncode) : escapePath(path) + query;
   return target.startsWith("/") ? target : `/${target}`;
 }
 
