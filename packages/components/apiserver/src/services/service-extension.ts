@@ -107,11 +107,11 @@ class Allocation {
   }
 
   async #takeAddresses(spec: Spec): Promise<void> {
-    // Validation refuses to give a headless service an address.
-    if (spec.clusterIP === "None" || this.before?.clusterIP === "None") return;
+    if (spec.clusterIP === "None") return;
     // An update takes addresses only for a former ExternalName, or for a second family. A Service created through its status gets none.
-    const { type = "ExternalName", ipFamilies = [] } = this.before ?? {};
-    if (type !== "ExternalName" && !(ipFamilies.length === 1 && spec.ipFamilies?.length === 2)) return;
+    const { type = "ExternalName", ipFamilies = [], clusterIP } = this.before ?? {};
+    const gainsFamily = clusterIP !== "None" && ipFamilies.length === 1 && spec.ipFamilies?.length === 2;
+    if (type !== "ExternalName" && !gainsFamily) return;
     const owner: AddressOwner = { namespace: this.service.metadata?.namespace ?? "", name: this.service.metadata?.name ?? "" };
     const held = addressesOf(this.before);
     const addresses: string[] = [];
