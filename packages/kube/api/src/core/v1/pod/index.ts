@@ -48,7 +48,7 @@ export const pod = defineResource<corev1.Pod>({
     actionSubresource("proxy", options("PodProxyOptions"), ["create", "delete", "get", "patch", "update"]),
     objectSubresource("resize", gvk, resizeStrategy),
     statusSubresource(gvk, {
-      keepMetadata: ["ownerReferences"],
+      keepMetadata: ["ownerReferences", "deletionTimestamp"],
       prepareForUpdate: preparePodStatus,
       validateUpdate: validatePodStatusUpdate,
       warningsOnUpdate: podStatusWarnings,

@@ -52,8 +52,6 @@ function mergeLabelKeys(
 }
 
 export function preparePodStatus(pod: corev1.Pod, old: corev1.Pod): void {
-  // Only deletion itself may mark a pod as being deleted.
-  if (pod.metadata !== undefined) delete pod.metadata.deletionTimestamp;
   const status = (pod.status ??= {});
   if (old.status?.qosClass !== undefined) status.qosClass ||= old.status.qosClass;
   keepObservedGenerations(status, old.status);
