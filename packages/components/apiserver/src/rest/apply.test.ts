@@ -168,6 +168,19 @@ describe("apply", () => {
     });
   });
 
+  it("gives nobody a deletion timestamp through a pod's status", async () => {
+    const pods = "/api/v1/namespaces/default/pods";
+    const pod = { apiVersion: "v1", kind: "Pod", metadata: { name: "a" } };
+    const spec = { nodeName: "n", containers: [{ name: "c", image: "i" }] };
+    await request("POST", pods, { ...pod, spec }, { "content-type": "application/json" });
+    await request("DELETE", `${pods}/a`, {}, { "content-type": "application/json" });
+    await request("PATCH", `${pods}/a`, { metadata: { managedFields: [{}] } }, { "content-type": "application/merge-patch+json" });
+    const { object } = await apply(`${pods}/a/status`, "checker", { ...pod, status: { message: "m" } });
+    expect(object.metadata?.deletionTimestamp).toBeDefined();
+    expect(owners(object)["before-first-apply Update status"]).toMatchObject({ "f:metadata": { "f:deletionGracePeriodSeconds": {} } });
+    expect(JSON.stringify(owners(object))).not.toContain("deletionTimestamp");
+  });
+
   it("says what does not fit the type, whatever the field validation", async () => {
     const wrong = { ...deployment({ replicas: "2", foo: 1 }) };
     const { code, message } = await apply(`${deployments}/web`, "alice", wrong, "&fieldValidation=Ignore");
