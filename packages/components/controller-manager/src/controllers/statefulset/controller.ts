@@ -48,6 +48,7 @@ export function createStatefulSetController(context: ControllerContext): Control
         pods: await observeClaims(client, { ...scope, candidates: podCandidates, isMember: (pod) => isMember(object, pod) }, signal),
         revisions: await observeClaims(client, { ...scope, candidates: revisionCandidates }, signal),
         claimNamed: (wanted: string) => claims.lister.get(namespace, wanted),
+        hasPodNamed: (wanted: string) => pods.lister.get(namespace, wanted) !== undefined,
         revisionNamed: (wanted: string) => revisions.lister.get(namespace, wanted),
         emulation: context.emulation,
         nowMs: clock.wallMs(),

@@ -38,6 +38,8 @@ export interface ObservedStatefulSet extends Reporter {
   readonly revisions: Claims<appsv1.ControllerRevision>;
   /** The PersistentVolumeClaim of this name in the set's namespace. */
   readonly claimNamed: (name: string) => corev1.PersistentVolumeClaim | undefined;
+  /** Whether the namespace has a pod of this name, whoever owns it. */
+  readonly hasPodNamed: (name: string) => boolean;
   readonly revisionNamed: RevisionNamed;
   readonly nowMs: number;
 }
@@ -154,7 +156,9 @@ function planMember(observed: ObservedStatefulSet, member: Member, steps: Steps)
   if (!isNew && pod.status?.phase !== "Pending") return true;
   const problem = planClaims(observed, member, steps);
   steps.problem ??= problem;
-  if (problem === undefined) correctClaims(observed, pod, steps, { warnsAlways: true });
+  // The claims of a pod that has left the set are not the set's to delete.
+  if (problem === undefined && !(isNew && observed.hasPodNamed(pod.metadata?.name ?? "")))
+    correctClaims(observed, pod, steps, { warnsAlways: true });
   if (!isNew) return problem === undefined;
   const report = podReport("Create", observed, pod);
   if (problem === undefined)

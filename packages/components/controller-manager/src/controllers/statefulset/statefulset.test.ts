@@ -198,6 +198,20 @@ describe("StatefulSet controller", () => {
     await cluster.close();
   });
 
+  it("does not take over the claim of a pod that has left the set", async () => {
+    const cluster = await startReady({ replicas: 1, volumeClaimTemplates: [data] });
+    await cluster.client.patch(
+      resources.pods,
+      { ...key, name: "web-0" },
+      { type: "merge", body: { metadata: { labels: { app: "other" } } } },
+    );
+    await cluster.pass(1_000);
+    await change(cluster, { persistentVolumeClaimRetentionPolicy: { whenDeleted: "Delete" } });
+    await cluster.pass(1_000);
+    expect(claims(cluster).map(({ metadata }) => metadata?.ownerReferences)).toEqual([undefined]);
+    await cluster.close();
+  });
+
   it("creates no later batch of parallel pods while a claim of an earlier one is being deleted", async () => {
     const cluster = await startReady({ replicas: 0, podManagementPolicy: "Parallel", volumeClaimTemplates: [data] });
     const claim = { ...key, name: "data-web-1" };
