@@ -1,7 +1,7 @@
 // What the check of one key finds.
 import type { Operation } from "./history.js";
 
-export type AnomalyKind = "lost write" | "stale read" | "unexpected value" | "not linearizable";
+export type AnomalyKind = "lost write" | "stale read" | "unexpected value" | "not linearizable" | "members diverged";
 
 export interface Anomaly {
   readonly kind: AnomalyKind;

@@ -14,6 +14,8 @@ export interface Operation {
   /** `fail`: it certainly had no effect. `unknown`: it may take effect at any later time, or never. */
   readonly outcome: "ok" | "fail" | "unknown";
   readonly error?: string;
+  /** It has failed as the store's rules demand, as when it lost against another transaction. */
+  readonly isConflict?: true;
   /** Line numbers, from 1. An operation that never completed has `completed` after the last line. */
   readonly invoked: number;
   readonly completed: number;
@@ -38,7 +40,7 @@ const outcomes = new Map<unknown, Operation["outcome"]>([
   ["info", "unknown"],
 ]);
 
-type Line = Partial<Record<"type" | "process" | "key" | "f" | "value" | "error", unknown>>;
+type Line = Partial<Record<"type" | "process" | "key" | "f" | "value" | "error" | "conflict", unknown>>;
 
 export function parseHistory(lines: readonly string[], model: Model): History {
   return createHistoryReader(model)(lines);
@@ -65,11 +67,14 @@ export function createHistoryReader(model: Model): (lines: readonly string[]) =>
     }
     const outcome = outcomes.get(line.type);
     if (outcome === undefined) throw new Error('"type" must be invoke, ok, fail or unknown');
+    if (line.conflict === true && outcome !== "fail") throw new Error('"conflict" needs the type fail');
     if (started === undefined) throw new Error(`process ${process} has not invoked an operation`);
     if ((line.f ?? started.f) !== started.f || nameOf(line.key ?? started.key) !== started.key)
       throw new Error(`"f" or "key" differs from the invocation in line ${started.invoked}`);
     const value = started.f === "read" && outcome === "ok" ? readResult(line.value, model) : started.value;
     Object.assign(started, { outcome, value, completed: number }, Boolean(line.error) && { error: nameOf(line.error) });
+    if (outcome === "fail" && (line.conflict === true || (started.f === "cas" && !line.error)))
+      Object.assign(started, { isConflict: true });
     open.delete(process);
   };
   return (lines) => {

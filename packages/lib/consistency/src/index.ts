@@ -7,6 +7,7 @@ import { checkRegister } from "./register/register.js";
 import type { SearchLimits } from "./register/search.js";
 import { checkSet } from "./set.js";
 
+export { findDivergence } from "./divergence.js";
 export type { Anomaly } from "./finding.js";
 export {
   createHistoryReader,
