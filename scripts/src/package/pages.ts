@@ -42,6 +42,7 @@ export async function bundlePages(): Promise<void> {
   writeChanged(`${root}dist/report`, {
     "page.css": own("experiments/src/report/page.css"),
     "plots.js": own("experiments/dist/report/plots.js").split("//# sourceMappingURL=")[0] ?? "",
+    "timeline.js": own("experiments/dist/report/timeline-view.js").split("//# sourceMappingURL=")[0] ?? "",
     "uplot.css": uplot("dist/uPlot.min.css"),
     "uplot.js": `/* ${uplot("LICENSE")} */\n${uplot("dist/uPlot.iife.min.js")}`,
   });

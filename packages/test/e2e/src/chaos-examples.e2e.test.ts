@@ -45,9 +45,9 @@ describeLab("the chaos examples", () => {
   }, 400_000);
 
   it("see stale reads only with serializable reads, and dropped requests only without a preStop hook", async () => {
-    const [linearizable, serializable, hook, noHook] = await Promise.all(
-      ["etcd/linearizable", "etcd/serializable", "web/with-hook", "web/without-hook"].map(runExample),
-    );
+    const [linearizable, serializable] = await Promise.all(["etcd/linearizable", "etcd/serializable"].map(runExample));
+    // All four at once would saturate two cores.
+    const [hook, noHook] = await Promise.all(["web/with-hook", "web/without-hook"].map(runExample));
     expect(linearizable).toMatchObject({ lines: ["PASSED"], faultsInjected: 5, clients: [{ consistency: "linearizable" }] });
     expect(serializable.lines).toEqual(failsWith(/client etcd: \d+ stale read/));
     expect(hook.stdout).not.toContain("BROKEN"); // If this fails, it shows the timeline.

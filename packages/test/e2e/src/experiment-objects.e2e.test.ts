@@ -214,7 +214,7 @@ describeLab("an experiment", () => {
       steps,
       probes: [{ name: "app", http: "http://app/", every: "200ms", timeout: "1s" }],
     });
-    expect(stdout).toMatch(/UNPROVEN: Lenj could not keep up.*INCONCLUSIVE/s);
+    expect(stdout).toMatch(/UNPROVEN: .*Lenj could not keep up.*INCONCLUSIVE/s);
   });
 
   it("names each invalid object of its manifests", async () => {

@@ -147,9 +147,9 @@ steps:
     );
     expect(stdout).toMatch(/client whole.*\n {2}add: [1-9].*\n {2}read: [1-9].*\nchecked as a counter: [1-9].*; linearizable/);
     expect(stdout.match(/UNPROVEN.*/g)?.sort()).toEqual([
-      "UNPROVEN: client broken failed: exit code 4",
-      'UNPROVEN: the step "never" failed: its `when` condition did not hold within 1.0 s: exit code 1',
-      'UNPROVEN: the step "slow" failed: it did not finish within 2 s',
+      "UNPROVEN: client broken failed: exit code 4 [client-failed]",
+      'UNPROVEN: the step "never" failed: its `when` condition did not hold within 1.0 s: exit code 1 [step-ineffective]',
+      'UNPROVEN: the step "slow" failed: it did not finish within 2 s [step-ineffective]',
     ]);
     expect(code).toBe(2);
     await eventually(

@@ -50,10 +50,28 @@ describe("an experiment on the in-process backend", () => {
     );
     const explore = (...flags: string[]) =>
       runProgram(process.execPath, [lenjProgram, "experiment", "explore", file, "--backend", "in-process", ...flags], { cwd });
-    const { code, stdout } = await explore("--seed", "1");
+    const { code, stdout } = await explore("--seed", "1", "--report", `${files}/explored.json`);
+    expect(JSON.parse(readFileSync(`${files}/explored.json`, "utf8"))).toMatchObject({ result: "FAILED", faultsInjected: 1 });
+    expect(await explore("--output", "/no/such/directory/x.yaml")).toMatchObject({ code: 3, stdout: "" });
     expect(stdout).toMatch(/^Seed \d+, \d faults?: FAILED$.*needs 1 of \d faults?:\n.*pause apiserver-1.*Wrote/ms);
     expect([code, readFileSync(`${files}/explored.shrunk.yaml`, "utf8").includes("random")]).toEqual([1, false]);
   }, 240_000);
+
+  it("injects no fault into a workload that never becomes Ready, and reports why", async () => {
+    const text = readFileSync(`${examples}/deployment.yaml`, "utf8").replace("      containers:", "      nodeSelector: { disk: none }\n$&");
+    writeFileSync(`${files}/never.yaml`, text);
+    const { code, stdout } = await runText("manifests: [never.yaml]\nreadyWithin: 3s\nfaults: [{ at: 0, kill: scheduler-1 }]");
+    expect([code, stdout]).toEqual([
+      2,
+      expect.stringMatching(/faults injected: 0.*UNPROVEN: After 3.0 s, .*Unschedulable.*\[no-baseline\]/s),
+    ]);
+  }, 120_000);
+
+  it("injects no fault while a probe has an outage already", async () => {
+    const probes = 'probes: [{ name: p, run: "mkdir once", every: 200ms }]';
+    const { code, stdout } = await runText(`${probes}\nfaults: [{ at: 2s, kill: scheduler-1 }]`, "3s");
+    expect([code, stdout]).toEqual([2, expect.stringMatching(/faults injected: 0.*UNPROVEN: Some checks of probe p .*\[no-baseline\]/s)]);
+  }, 120_000);
 
   it("is inconclusive when the condition that ends a fault already holds", async () => {
     const { code, stdout } = await runText(
@@ -88,14 +106,14 @@ describe("an experiment on the in-process backend", () => {
 
   it("says why a probe's command cannot start, without waiting for the steady state", async () => {
     const { code, stdout, stderr } = await runText("probes: [{ name: p, run: no-such-command }]");
-    expect([code, stderr]).toEqual([1, expect.stringMatching(/Probe p fails before any fault: .*no-such-command/)]);
+    expect([code, stderr]).toEqual([3, expect.stringMatching(/Probe p fails before any fault: .*no-such-command/)]);
     expect((stdout + stderr).match(/probe p fails: /g)?.length ?? 0).toBeLessThan(3);
   }, 180_000);
 
   it("does not charge its own suspension to the cluster", async () => {
     const steps = `steps: [{ at: 0, run: "kill -STOP $PPID; sleep 4; kill -CONT $PPID" }]`;
     const { code, stdout } = await runText(`load: { writes: {} }\n${steps}\nexpect: { writeGap: 2s }`);
-    expect([code, stdout]).toEqual([2, expect.stringMatching(/itself did not run for .*may have caused this: no write was acknowledged/s)]);
+    expect([code, stdout]).toEqual([2, expect.stringMatching(/UNPROVEN: no write was acknowledged .* Lenj itself did not run for/)]);
   }, 120_000);
 
   it("leaves no earlier verdict in its report when it is killed", async () => {
@@ -117,9 +135,9 @@ describe("an experiment on the in-process backend", () => {
   it("checks a sparse probe at the end, and is inconclusive if it missed a fault", async () => {
     const probes = `probes: [{ name: a, object: node/node-1, cel: "true", every: 1m, expect: { recovery: 2m } }]\nexpect: { healedWithin: 30s }`;
     const killed = await runText(`${probes}\nfaults: [{ at: 500ms, kill: scheduler-1 }]`);
-    expect(killed).toMatchObject({ code: 0, stdout: expect.stringContaining("not checked: outages shorter than 60.0 s") });
+    expect(killed).toMatchObject({ code: 0 });
     const paused = await runText(`${probes}\nfaults: [{ at: 3s, pause: scheduler-1, for: 2s }]`, "7s");
-    expect(paused).toMatchObject({ code: 2, stdout: expect.stringContaining('no check of probe a ran during the fault "pause') });
+    expect(paused).toMatchObject({ code: 2, stdout: expect.stringContaining("fell between two checks of probe a") });
   }, 120_000);
 
   it("is inconclusive if a release never runs, or a drain evicts nothing", async () => {
@@ -172,8 +190,8 @@ describe("an experiment on the in-process backend", () => {
     const steps = `steps: [{ at: 0, apply: ${examples}/deployment.yaml }, { at: 0, scale: deployment/web, replicas: 3 }]`;
     const { stdout } = await runText(`namespace: a\nmanifests: [${examples}/deployment.yaml]\n${steps}`);
     expect(stdout.match(/(?<=UNPROVEN.* changed nothing: ).*/g)?.sort()).toEqual([
-      "deployment/web already had that many replicas",
-      "its objects were already as in the file",
+      "deployment/web already had that many replicas [step-ineffective]",
+      "its objects were already as in the file [step-ineffective]",
     ]);
   }, 120_000);
 
@@ -196,7 +214,7 @@ faults:
   ])(
     "refuses %s before any load",
     async (text, message) => {
-      expect(await runText(text)).toEqual({ code: 1, stdout: "", stderr: expect.stringContaining(message) });
+      expect(await runText(text)).toEqual({ code: 3, stdout: "", stderr: expect.stringContaining(message) });
     },
     60_000,
   );

@@ -137,7 +137,7 @@ describeLab("experiments", () => {
     );
   }, 300_000);
 
-  it("fail on 404 unless it is expected, and delete only the objects that they created", async () => {
+  it("have no baseline with 404 unless it is expected, and delete only the objects that they created", async () => {
     const namespace = await lab.namespace("judged");
     const inNamespace = (file: string): string =>
       readFileSync(`${repository}examples/${file}`, "utf8").replace(/^metadata:\n/m, `metadata:\n  namespace: ${namespace}\n`);
@@ -145,13 +145,15 @@ describeLab("experiments", () => {
     const requests = "service: judged/web, path: /file/none, timeout: 20s, perSecond: 2";
     try {
       await lab.apply(inNamespace("service.yaml"));
-      const { code, stdout } = await run(
-        "not-found",
-        `name: Not found\nduration: 1s\nmanifests: ["web,app.yaml"]\nload: { requests: [{ ${requests} }, { ${requests}, status: 404 }] }\nexpect: { failedRequests: 0 }`,
-      );
-      expect(stdout).toMatch(/requests to judged\/web:80\/file\/none \(1\): (\d+), \1 failed.*\nrequests to \S+ \(2\): \d+, 0 failed/);
-      expect(stdout).toContain('failed, first with "status 404"');
-      expect(code).toBe(1);
+      const runWith = (status: number, readyWithin: string) =>
+        run(
+          "not-found",
+          `name: x\nduration: 1s\nreadyWithin: ${readyWithin}\nmanifests: ["web,app.yaml"]\nload: { requests: [{ ${requests}, status: ${status} }] }`,
+        );
+      expect(await runWith(404, "2m")).toMatchObject({ code: 0 });
+      const { code, stdout } = await runWith(200, "30s");
+      expect(stdout).toMatch(/UNPROVEN: Requests to judged\/web fail before any fault: status 404.* \[no-baseline\]/s);
+      expect(code).toBe(2);
       expect(await lab.must(["-n", namespace, "get", "deployments,services", "-o", "name"])).toBe("service/web\n");
     } finally {
       await lab.must(["delete", "namespace", namespace, "--wait=false"]);
@@ -301,7 +303,7 @@ describeLab("experiments", () => {
         const file = `name: x\nduration: 1s\nnamespace: ${namespace}\nprobes: ${probes}\nfaults: [{ at: 0, ${fault}, for: 6s }]`;
         const { stdout } = await run("exec", file);
         expect(stdout).toContain(`${result}: x`);
-        expect(stdout.includes("could not run in their pod")).toBe(result === "INCONCLUSIVE");
+        expect(stdout.includes("have no known outcome")).toBe(result === "INCONCLUSIVE");
       } finally {
         await lab.must(["delete", "namespace", namespace, "--wait=false"]);
       }
@@ -476,7 +478,7 @@ faults:
     const [forever, ttl] = [["sleep", "3600"], { ttlSecondsAfterFinished: 0 }];
     writeFileSync(`${folder}/job.yaml`, jobOf("backup", forever));
     writeFileSync(`${folder}/jobs.yaml`, jobOf("backup", forever, ttl) + jobOf("good", ["true"], ttl) + jobOf("bad", ["false"], ttl));
-    const probe = /`(\{ name: done.*?\})`/.exec(readFileSync(`${repository}docs/concepts/verdicts.md`, "utf8"))?.[1];
+    const probe = /`(\{ name: done.*?\})`/.exec(readFileSync(`${repository}docs/reference/experiment-runs.md`, "utf8"))?.[1];
     const head = "name: x\nduration: 12s\nfaults: [{ at: 2s, kill: { pods: app=backup } }]";
     const [bare, probed] = await Promise.all([
       run("job-bare", `${head}\nnamespace: job-bare\nmanifests: [jobs.yaml]`),
@@ -541,7 +543,7 @@ faults:
   it("are refused before the load begins if a target is unknown, or a report would overwrite another file", async () => {
     const text = '{ "name": "x", "duration": "4s",\n  "faults": [{ "at": "1s", "kill": "stor-1" }] }';
     const outcome = await run("wrong", text);
-    expect(outcome).toMatchObject({ code: 1, stdout: "" });
+    expect(outcome).toMatchObject({ code: 3, stdout: "" });
     expect(outcome.stderr).toContain('wrong.yaml:2: unknown target "stor-1". Did you mean "store-1"?');
     expect(readFileSync(`${folder}/wrong.xml`, "utf8")).toMatch(/failures="0" errors="1".*<error type="ERROR" message=".*unknown target/s);
     const file = `${folder}/own.json`;

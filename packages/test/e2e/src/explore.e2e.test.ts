@@ -31,7 +31,7 @@ describeLab("an exploration", () => {
 
   it("stops at the first seed that loses writes, and shrinks it to the power-off", async () => {
     const said = await reader.type("script -qec 'lenj experiment explore fast.yaml --seed 3' /dev/null || echo exit code $?");
-    expect(said).toMatch(/\[#*-+\] \d+% of the budget, run 2/);
+    expect(said).toMatch(/Run 2, at \d+% of the budget.*powered off.*Attempt 1 has /s);
     expect(said).toMatch(/Seed 3, 2 faults: PASSED.*faults?: FAILED.*client db: \d+ lost write.*needs 1 of .*exit code 1/s);
     expect(said).not.toMatch(/FAILED.*Seed \d/s);
     const { random, faults } = parse(readFileSync(`${reader.folder}/fast.shrunk.yaml`, "utf8"));
@@ -41,7 +41,7 @@ describeLab("an exploration", () => {
 
   it("finds nothing with fsync, and says what it did not check", async () => {
     const said = await reader.type("lenj experiment explore safe.yaml --seed 4 --budget 1s");
-    expect(said).toMatch(/2 faults: PASSED.*not checked in 1 run: API consistency.*No failure in 1 run/s);
+    expect(said).toMatch(/2 faults: PASSED.*not checked in 1 run: failures and outages of client db.*No failure in 1 run/s);
     expect(said).not.toMatch(/never drawn|loss of unsynced writes/);
   }, 400_000);
 }, ["fuse", "redis", "script"]);

@@ -29,8 +29,10 @@ it("has no broken link between pages", () => {
   expect(links.filter(({ isValid }) => !isValid).map(({ at }) => at)).toEqual([]);
 });
 
-it("keeps the task and concept pages within 22,000 words", () => {
-  const pages = ["docs/quick-start.md", "docs/how-to", "docs/concepts", ":!docs/concepts/verdicts.md"];
+it.each([
+  ["the task and concept pages", 22_000, ["docs/quick-start.md", "docs/how-to", "docs/concepts", ":!docs/concepts/verdicts.md"]],
+  ["the page on verdicts", 700, ["docs/concepts/verdicts.md"]],
+])("keeps %s within %d words", (_, wordsMax, pages) => {
   const text = execFileSync("git", ["grep", "-h", "", "--", ...pages], { cwd: repository, encoding: "utf8" });
-  expect(text.trim().split(/\s+/).length).toBeLessThanOrEqual(22_000);
+  expect(text.trim().split(/\s+/).length).toBeLessThanOrEqual(wordsMax);
 });

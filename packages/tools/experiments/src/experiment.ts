@@ -168,6 +168,8 @@ export interface Experiment {
   readonly description: string;
   readonly seed?: number;
   readonly durationMs: number;
+  /** How long each workload, load, probe and client may take to become ready before the run. */
+  readonly readyWithinMs: number;
   /** The default for everything in the file. It is created for the run if it does not exist. */
   readonly namespace?: string;
   /** Files for `kubectl apply -f` before the load, deleted after the verdict; relative to the experiment's file. */

@@ -2,7 +2,7 @@ import { fileURLToPath } from "node:url";
 import { temporaryDirectory } from "@lenj/base/testing";
 import { judgeRun, readRun, writeRun } from "./drivers/saved-run.js";
 import { parseExperiment } from "./file/parse-experiment.js";
-import { migrateRun } from "./migration.js";
+import { migrateFormat1, migrateFormat2 } from "./migration.js";
 import { describeProblem, type Problem } from "./problems.js";
 import type { ExperimentRecord } from "./record.js";
 import { formatText } from "./report/report.js";
@@ -11,7 +11,7 @@ import { removableFaults, withFaults } from "./shrink.js";
 const directory = temporaryDirectory("migration");
 const runOf = (release: string) => readRun(fileURLToPath(new URL(`../testdata/${release}.lenj-run`, import.meta.url)));
 const migrate = (text: string, record: object) =>
-  migrateRun({
+  migrateFormat1({
     file: { name: "x.yaml", text },
     record: { requests: [], problems: [], timeline: [], ...record } as unknown as ExperimentRecord,
   });
@@ -52,13 +52,37 @@ it("marks what only a sentence showed", () => {
   const observed = [{ cuts: [{ volumes: [{ spared: "the cut failed: ENOSPC" }, { spared: "node-2 uses it too" }] }] }];
   const { record } = migrate("", {
     requests: [{ calls: [{ error: "not sent: 500 earlier requests have no response yet" }] }],
-    timeline: [{ subject: "api", text: "stopped responding" }],
     faults: [{ name: "power-off node-1, node-2, node-3, and 2 more", observed }],
   });
   expect(record).toMatchObject({
     requests: [{ calls: [{ isUnsent: true }] }],
-    timeline: [{ code: "api-down" }],
-    faults: [{ targets: ["node-1", "node-2", "node-3"], observed: [{ cuts: [{ volumes: [{ hasFailed: true }, { hasFailed: false }] }] }] }],
+    faults: [{ observed: [{ cuts: [{ volumes: [{ hasFailed: true }, { hasFailed: false }] }] }] }],
+  });
+});
+
+it("gives the sentences of format 2 their codes, and finds its blind time and unknown calls", () => {
+  const experiment = parseExperiment({
+    name: "x.yaml",
+    text: "name: x\nduration: 9s\nload: { stores: [{ kind: redis, address: 'db.shop:1' }] }",
+  });
+  const record = migrateFormat2(experiment, {
+    requests: [{ calls: [{ error: "not sent", isUnsent: true }] }],
+    clients: [{ name: "redis" }],
+    workloadsNeverReady: ["pod a/b"],
+    faultsMissed: ["no target"],
+    deviations: ["a step failed"],
+    stalls: [
+      { fromMs: 0, untilMs: 30 },
+      { fromMs: 100, untilMs: 900 },
+    ],
+    endedMs: 9_000,
+  } as never);
+  expect(record).toMatchObject({
+    requests: [{ calls: [{ isUnobserved: true }] }],
+    clients: [{ namespaces: ["default", "shop"] }],
+    doubts: [{ code: "no-baseline" }, { code: "fault-not-injected" }, { code: "run-incomplete", text: "a step failed" }],
+    blind: [{ cause: "stall", fromMs: 100 }],
+    stoppedMs: 69_000,
   });
 });
 

@@ -1,9 +1,13 @@
-// Converts a saved run of format 1, which had sentences in place of codes, and other keys for some faults. No other code knows either. Pure.
+// Converts saved runs of earlier formats. No other code knows those. Pure.
 import { type FaultType, type FieldParameter, gapOf, parametersOf } from "@lenj/faults";
+import type { Experiment } from "./experiment.js";
 import type { ExperimentFile } from "./file/file-problems.js";
 import { readDocument } from "./file/parse-experiment.js";
+import { calmMs } from "./judge/outages.js";
 import { type Problem, unhealthy } from "./problems.js";
-import type { ExperimentRecord, FaultRecord, ObservedFault, Series, TimelineEntry } from "./record.js";
+import { reasonsOf } from "./reasons.js";
+import type { BlindSpan, ExperimentRecord, FaultRecord, ObservedFault, RequestRecord, Series } from "./record.js";
+import { namespacesOfClient } from "./run/bypass.js";
 import { formatDocument, type Mapping } from "./shrink.js";
 
 interface Run {
@@ -35,7 +39,8 @@ const oldKeys = new Map<string, readonly FaultType[]>([
 /** Beside an old key, by field. */
 const oldParameters: Readonly<Record<string, string>> = { delayMs: "delay", lossPercent: "loss", skewMs: "by" };
 
-export function migrateRun({ file, record }: Run): Run {
+/** Format 1 had sentences in place of codes, and other keys for some faults. */
+export function migrateFormat1({ file, record }: Run): Run {
   const { faults = [], limits = [] } = record;
   const unobserved = faults.filter(({ observed }) => observed === undefined);
   const powerOffs = unobserved.filter(({ key }) => key === "powerOff" || key === "power-off").slice(0, 1);
@@ -48,7 +53,6 @@ export function migrateRun({ file, record }: Run): Run {
       probes: (record.probes ?? []).map(migrateSeries),
       faults: converted.faults,
       problems: (record.problems as readonly unknown[]).map(String).map(parseProblem),
-      timeline: record.timeline.map(migrateEntry),
       limits: [
         ...limits,
         ...powerOffs.flatMap(() => gapOf({ type: "power-off", target: "" }) ?? []),
@@ -58,14 +62,51 @@ export function migrateRun({ file, record }: Run): Run {
   };
 }
 
+interface RecordOfFormat2 extends ExperimentRecord {
+  readonly deviations?: readonly string[];
+  readonly faultsMissed?: readonly string[];
+  readonly workloadsNeverReady?: readonly string[];
+  readonly stalls?: readonly Omit<BlindSpan, "cause">[];
+  readonly controls?: readonly RequestRecord[];
+  readonly lightControls?: readonly RequestRecord[];
+}
+
+/** Those runs did not wait longer to make up for their stalls, so the short ones would leave every lack of recovery undecided. */
+const stallMsMin = 200;
+
+/** Format 2 had sentences in place of reasons, and neither blind time nor the moment at which the load stopped. */
+export function migrateFormat2({ clients: loads, expect }: Experiment, old: RecordOfFormat2): ExperimentRecord {
+  const { deviations = [], faultsMissed = [], workloadsNeverReady = [], stalls = [], controls = [], lightControls = [], ...record } = old;
+  const { healedMs, endedMs, recoveryWaitMs = expect.healedWithinMs, probes = [], clients = [] } = record;
+  const withUnknown = (series: Series): Series => ({
+    ...series,
+    calls: series.calls.map((call) => ("isUnsent" in call ? { ...call, isUnobserved: true } : call)),
+  });
+  const blind: BlindSpan[] = [
+    ...stalls.map((stall) => ({ ...stall, cause: "stall" as const })),
+    ...[...controls, ...lightControls].map(({ atMs, tookMs }) => ({ cause: "relay" as const, fromMs: atMs, untilMs: atMs + tookMs })),
+  ];
+  return {
+    ...record,
+    requests: record.requests.map(withUnknown),
+    probes: probes.map(withUnknown),
+    clients: clients.map((client, at) => ({ ...client, ...(loads[at] && namespacesOfClient(loads[at])) })),
+    blind: blind.filter(({ fromMs, untilMs }) => untilMs - fromMs >= stallMsMin),
+    stoppedMs: healedMs === undefined ? endedMs + recoveryWaitMs : healedMs + calmMs,
+    recoveryWaitMs,
+    doubts: [
+      ...workloadsNeverReady.map((name) => ({ code: "no-baseline" as const, text: `${name} never became ready` })),
+      ...reasonsOf("fault-not-injected", faultsMissed),
+      ...reasonsOf("run-incomplete", deviations),
+    ],
+  };
+}
+
 function parseProblem(text: string): Problem {
   const [code, pattern] = sentences.find(([, one]) => one.test(text)) ?? [];
   const { failed, calls, ...fields } = pattern?.exec(text)?.groups ?? {};
   return code ? ({ code, ...fields, ...(failed && { failed: Number(failed), calls: Number(calls) }) } as Problem) : unhealthy(text);
 }
-
-const migrateEntry = (entry: TimelineEntry): TimelineEntry =>
-  entry.subject === "api" && entry.text === "stopped responding" ? { ...entry, code: "api-down" } : entry;
 
 const migrateSeries = (series: Series): Series => ({
   ...series,
@@ -82,8 +123,7 @@ function migrateFault(record: FaultRecord): FaultRecord {
       })),
     }),
   });
-  const targets = record.name.replace(/^\S+ |, and \d+ more$/g, "").split(", ");
-  return { ...record, targets, ...(record.observed && { observed: record.observed.map(markFailures) }) };
+  return { ...record, ...(record.observed && { observed: record.observed.map(markFailures) }) };
 }
 
 /** `slow` may become several entries. The further ones are appended to their list, and get records that serve only to repeat them. */

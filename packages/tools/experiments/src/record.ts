@@ -8,6 +8,7 @@ import type { EventCode } from "@lenj/lab";
 import type { Allowance } from "./experiment.js";
 import type { FieldPath } from "./file/file-problems.js";
 import type { Problem } from "./problems.js";
+import type { Reason } from "./reasons.js";
 
 /** One request to a Service, result of a probe, or operation of a client. */
 export interface RequestRecord {
@@ -16,14 +17,8 @@ export interface RequestRecord {
   /** Absent: it succeeded. */
   readonly error?: string;
   readonly isTimeout?: boolean;
-  /** Of a client's operation that may have taken effect, as after a timeout or a reset. */
-  readonly isUnknown?: boolean;
-  /** It was not made, because too many were in flight. */
-  readonly isUnsent?: boolean;
-  /** Its command could not be run in a pod, or was held up on its way, so it says nothing about the service. */
+  /** Lenj could not make it or see its result, so its outcome is unknown. */
   readonly isUnobserved?: boolean;
-  /** Of a client that reads only after the run, and then all at once. Its duration is no latency of the load. */
-  readonly isFinal?: boolean;
   /** The scheduled calls just before it that the host was too busy to make. */
   readonly skipped?: number;
 }
@@ -43,6 +38,8 @@ export interface ClientRecord {
   readonly model: Model;
   /** Its output goes through `kubectl exec`. */
   readonly isInPod?: boolean;
+  /** Where its store may be. Absent: anywhere. */
+  readonly namespaces?: readonly string[];
   /** Its standard output, and when each line arrived. */
   readonly lines: readonly string[];
   readonly timesMs: readonly number[];
@@ -57,8 +54,10 @@ export interface Span {
   readonly detail?: string;
 }
 
-/** A time in which the run's own process did not run. */
-export type Stall = Pick<Span, "fromMs" | "untilMs">;
+/** A time in which the host or Lenj itself may have delayed a call, or made it fail. */
+export interface BlindSpan extends Pick<Span, "fromMs" | "untilMs"> {
+  readonly cause: "stall" | "relay" | "saturation" | "overrun" | "exec";
+}
 
 /** What the lab reported about the faults of one type that an entry of the file injected together. */
 export interface ObservedFault {
@@ -73,8 +72,6 @@ export interface ObservedFault {
 }
 
 export interface FaultRecord extends Span {
-  /** As they are named in the timeline. */
-  readonly targets?: readonly string[];
   /** Absent if it is unknown. */
   readonly observed?: readonly ObservedFault[];
   /** Why it did not last as planned. */
@@ -85,20 +82,8 @@ export interface FaultRecord extends Span {
   readonly latePeers?: string;
   /** Why the load cannot have passed through it. */
   readonly bypass?: string;
-  /** Its targets that are pods, or the pods that a power-off is known to have hit. */
-  readonly hitPods?: readonly string[];
-  /** Of a fault that loses or damages data: the clients with no affected pod behind their addresses. */
-  readonly sparedClients?: readonly string[];
-  /** Of a power-off: the built-in clients whose stores kept their cache. */
-  readonly cachedClients?: readonly string[];
-  /** Those whose pods it hit, none of which has a volume for data. */
-  readonly statelessClients?: readonly string[];
-  /** Those with several pods behind their addresses, of which it hit some. */
-  readonly replicatedClients?: readonly string[];
   /** Why a fault without a count of hits had no effect. */
   readonly miss?: string;
-  /** Those of several targets on which it hit nothing, or whose container was down. */
-  readonly missedTargets?: readonly string[];
   readonly allow?: readonly Allowance[];
   /** Its entry in the file, its planned time and its seed, with which it can be repeated. */
   readonly path: FieldPath;
@@ -174,6 +159,16 @@ export interface TimelineEntry {
   readonly isFault: boolean;
   /** The start of one of the user's steps. */
   readonly isStep?: boolean;
+  /** A change of an object or a Kubernetes Event, as a watch delivered it. Absent: the lab or the run itself reported it. */
+  readonly source?: "change" | "event";
+}
+
+/** The output of a container, across its restarts. */
+export interface ContainerLog {
+  /** "pod/db-0/postgres" */
+  readonly name: string;
+  readonly timesMs: readonly number[];
+  readonly lines: readonly string[];
 }
 
 export interface ExperimentRecord {
@@ -188,39 +183,38 @@ export interface ExperimentRecord {
   readonly clients?: readonly ClientRecord[];
   readonly faults?: readonly FaultRecord[];
   readonly steps?: readonly Span[];
-  /** One sentence for each step or client that failed, and for an early abort. */
-  readonly deviations?: readonly string[];
-  /** The last log lines of pods and clients. */
+  /** What the run could not do as the file says. */
+  readonly doubts?: readonly Reason[];
+  readonly containerLogs?: readonly ContainerLog[];
+  /** The end of each client's standard error. */
   readonly logs?: readonly { readonly name: string; readonly text: string }[];
+  /** What `timeline` and `containerLogs` have left out to stay within their size. */
+  readonly omissions?: readonly string[];
   /** Absent: the experiment has no writes. */
   readonly history?: History;
   readonly faultsInjected: number;
-  /** One sentence for each planned fault that could not be injected. */
-  readonly faultsMissed: readonly string[];
   /** Workloads that were healthy before the run, and so had to recover. */
   readonly workloadsChecked: number;
   /** Workloads that were unhealthy before the run. */
   readonly workloadsSkipped: readonly string[];
-  /** Those of them that belong to the experiment. */
-  readonly workloadsNeverReady?: readonly string[];
   /** The run was cut short, so its figures prove nothing. */
   readonly isInterrupted?: boolean;
   /** The interruption came after `endedMs`. */
   readonly wasRecovering?: true;
-  /** How busy the host's CPUs were until `endedMs`, or during the recovery if they were busier then. */
-  readonly hostBusyPercent?: number;
-  /** Only under a heavy load: round trips to the lab's relay, which all requests pass before they enter its network. */
-  readonly controls?: readonly RequestRecord[];
-  /** Those of any other load, of which only the failures count. */
-  readonly lightControls?: readonly RequestRecord[];
-  /** In order. Absent if they were not measured, as in a simulation. */
-  readonly stalls?: readonly Stall[];
-  /** What the backend cannot check. */
+  /** Absent if it was not measured, as in a simulation. */
+  readonly blind?: readonly BlindSpan[];
+  /** Entries of "not checked". */
   readonly limits?: readonly string[];
   readonly timeline: readonly TimelineEntry[];
+  /** When the duration, the faults and the steps were over. */
   readonly endedMs: number;
+  /** When the load was told to stop. */
+  readonly stoppedMs?: number;
   /** When the lab was healthy again, and stayed so; undefined: not within the time it was given. */
   readonly healedMs: number | undefined;
+  /** When it was seen to be unhealthy for certain, after the end. Absent: until `healedMs`, or the end of the wait. */
+  readonly unhealthyMs?: readonly number[];
+  /** How long the run has waited for recovery. */
   readonly recoveryWaitMs?: number;
   /** What was unhealthy at the end. */
   readonly problems: readonly Problem[];

@@ -131,7 +131,7 @@ function countUpdated({ status }: { readonly status?: unknown }): number {
   return updatedReplicas ?? updatedNumberScheduled ?? 0;
 }
 
-export const heldBack = "no pod got its new template. It may be a ReplicaSet, be paused, or have a partition or the strategy OnDelete";
+const heldBack = "no pod got its new template. It may be a ReplicaSet, be paused, or have a partition or the strategy OnDelete";
 
 /** Whether pods of the newest revision are missing, or older ones remain. A rollout that the spec holds back does not count. */
 function hasOpenRollout({ metadata, spec, status }: appsv1.Deployment | appsv1.StatefulSet | appsv1.DaemonSet, desired: number): boolean {

@@ -4,10 +4,11 @@ import { type LoadedExperiment, loadExperiment } from "@lenj/experiments/drivers
 import { judgeRun, type SavedRun } from "@lenj/experiments/drivers/saved-run";
 import { countGaps } from "@lenj/experiments/report/gaps";
 import type { BackendName } from "@lenj/lab";
+import { exitCodes } from "../exit-codes.js";
 import { type Attempts, withAttempts } from "./attempts.js";
 import { recordRun, saveAndReport } from "./experiment.js";
-import { exitCodes, say } from "./experiment-files.js";
-import { type ShrinkOptions, search } from "./experiment-shrink.js";
+import { say } from "./experiment-files.js";
+import { checkOutputs, type ShrinkOptions, search, showProgress, writeReports } from "./experiment-shrink.js";
 
 interface ExploreOptions extends ShrinkOptions {
   readonly backend?: BackendName;
@@ -25,12 +26,10 @@ interface Exploration {
   readonly notChecked: readonly (readonly string[])[];
 }
 
-const barWidth = 30;
-const redrawEveryMs = 500;
-
 /** Resolves with the exit code: FAILED after a failure, PASSED if every run passed, and otherwise INCONCLUSIVE. */
 export async function explore(name: string, options: ExploreOptions): Promise<number> {
   const loaded = loadExperiment(name);
+  checkOutputs(loaded, options);
   return await withAttempts({ ...loaded, isInProcess: options.backend === "in-process" }, options.state, async (attempts) => {
     const { failed, passed, undecided, notChecked } = await findFailure(loaded, options, attempts);
     if (failed === undefined) {
@@ -50,27 +49,17 @@ async function findFailure(loaded: LoadedExperiment, options: ExploreOptions, { 
   const firstSeed = options.seed ?? loaded.experiment.seed ?? 1 + new SystemRandom().below(2 ** 30);
   const counts = { passed: 0, undecided: 0, notChecked: [] as (readonly string[])[] };
   const shareUsed = (): number => Math.min(1, (performance.now() - startMs) / options.budget);
-  const draw = (text: string): unknown => process.stderr.isTTY && process.stderr.write(`\r\x1b[K${text}`);
-  let seed = firstSeed;
-  const timer = setInterval(() => {
-    const bar = "#".repeat(Math.round(shareUsed() * barWidth)).padEnd(barWidth, "-");
-    draw(`[${bar}] ${Math.floor(100 * shareUsed())}% of the budget, run ${seed - firstSeed + 1}`);
-  }, redrawEveryMs);
-  try {
-    do {
-      const run = await recordRun(loaded, { ...options, state: await prepare(), seed }, signal, () => {});
-      const { result, inconclusive, notChecked } = judgeRun(run).verdict;
-      draw("");
-      say(
-        `Seed ${seed++}, ${plural(run.record.faultsInjected, "fault")}: ${result}${result === "INCONCLUSIVE" ? `: ${inconclusive[0]}` : ""}`,
-      );
-      if (result === "FAILED") return { ...counts, failed: run };
-      counts[result === "PASSED" ? "passed" : "undecided"]++;
-      counts.notChecked.push(notChecked);
-    } while (shareUsed() < 1);
-    return counts;
-  } finally {
-    clearInterval(timer);
-    draw("");
+  for (let seed = firstSeed; seed === firstSeed || shareUsed() < 1; seed++) {
+    say(`Run ${seed - firstSeed + 1}, at ${Math.floor(100 * shareUsed())}% of the budget`);
+    const run = await recordRun(loaded, { ...options, state: await prepare(), seed }, signal, showProgress);
+    const outcome = judgeRun(run);
+    const { result, inconclusive, notChecked } = outcome.verdict;
+    say(`Seed ${seed}, ${plural(run.record.faultsInjected, "fault")}: ${result}${result === "INCONCLUSIVE" ? `: ${inconclusive[0]}` : ""}`);
+    if (result === "FAILED") return { ...counts, failed: run };
+    // A report that passes must not hide an earlier run that did not.
+    if (counts.undecided === 0 || result === "INCONCLUSIVE") writeReports(outcome, options);
+    counts[result === "PASSED" ? "passed" : "undecided"]++;
+    counts.notChecked.push(notChecked);
   }
+  return counts;
 }

@@ -4,15 +4,15 @@ import { checkConsistency, type Model, parseHistory } from "@lenj/consistency";
 import { loadExperiment } from "@lenj/experiments/drivers/experiment-file";
 import { checkReportFile, writeReportFile } from "@lenj/experiments/drivers/report-files";
 import { judgeRun, keptRuns, readRun, startSearchClock } from "@lenj/experiments/drivers/saved-run";
-import { historyBytesMax, summarize } from "@lenj/experiments/judge/clients";
+import { summarize } from "@lenj/experiments/judge/clients";
 import { abridge } from "@lenj/experiments/judge/findings";
-import type { Verdict } from "@lenj/experiments/judge/judge";
+import { historyBytesMax } from "@lenj/experiments/judge/operations";
 import { compareRuns } from "@lenj/experiments/report/compare";
 import { formatText, type Outcome } from "@lenj/experiments/report/report";
 import { readUserText } from "@lenj/lab/drivers";
 import { formatTable } from "@lenj/lab-commands/table";
+import { exitCodes } from "../exit-codes.js";
 
-export const exitCodes: Readonly<Record<Verdict["result"], number>> = { PASSED: 0, FAILED: 1, INCONCLUSIVE: 2 };
 const anomaliesShownMax = 20;
 
 /** What pods and clients printed must not control the terminal. */
@@ -41,7 +41,7 @@ export function validate(files: readonly string[]): number {
       say(`${file} is valid`);
     } catch (error) {
       process.stderr.write(`${(error as Error).message}\n`);
-      code = 1;
+      code = exitCodes.ERROR;
     }
   return code;
 }

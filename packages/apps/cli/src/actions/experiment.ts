@@ -11,8 +11,9 @@ import { formatEntry } from "@lenj/experiments/report/report";
 import { checkLab, runExperiment } from "@lenj/experiments/run/run-experiment";
 import type { BackendName } from "@lenj/lab";
 import { connectLab, readOwnLab } from "@lenj/lab/drivers";
+import { exitCodes, InterruptedError } from "../exit-codes.js";
 import { backendOf } from "../up-options.js";
-import { exitCodes, reportOutcome, say } from "./experiment-files.js";
+import { reportOutcome, say } from "./experiment-files.js";
 import { onInterruption } from "./interruptions.js";
 
 export interface ExperimentOptions {
@@ -71,7 +72,7 @@ export function saveAndReport(run: SavedRun, { report = [], save, state }: Exper
 
 export async function interruptibly<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const interrupted = new AbortController();
-  const onSignal = (): void => interrupted.abort(new Error("Interrupted. The lab undoes the experiment's faults."));
+  const onSignal = (): void => interrupted.abort(new InterruptedError("Interrupted. The lab undoes the experiment's faults."));
   const stopListening = onInterruption(onSignal);
   // A closed pipe is an interruption, too, so the reports are still written.
   process.stdout.on("error", onSignal);

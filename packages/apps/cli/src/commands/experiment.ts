@@ -1,13 +1,24 @@
+import { messageOf } from "@lenj/base";
 import type { Model } from "@lenj/consistency";
 import type { BackendName } from "@lenj/lab";
 import { type Command, Option } from "commander";
 import { collect, parseCount, parseMilliseconds } from "../arguments.js";
+import { exitCodes, InterruptedError } from "../exit-codes.js";
 import type { ProgramContext } from "./context.js";
 
 const reportHelp = "write a report in the format of the extension: .html, .json, .xml (JUnit) or .txt. Repeatable";
 const runHelp = "saved run (default: the lab's latest)";
 const files = () => import("../actions/experiment-files.js");
 
+/** Sets the exit code. */
+async function conclude(work: () => Promise<number>): Promise<void> {
+  process.exitCode = await work().catch((error: unknown) => {
+    process.stderr.write(`lenj: ${messageOf(error)}\n`);
+    return error instanceof InterruptedError ? exitCodes.INCONCLUSIVE : exitCodes.ERROR;
+  });
+}
+
+const outputHelp = "file for the smaller experiment (default: NAME.shrunk.yaml beside the experiment)";
 const triesHelp = "attempts for each schedule, for failures that depend on timing";
 const backendOption = (): Option =>
   new Option(
@@ -15,8 +26,16 @@ const backendOption = (): Option =>
     "in-process starts a cluster with three fake nodes for this run, and needs no lab and no root (default: the lab's backend)",
   ).choices(["namespaces", "process", "compose", "in-process"] satisfies BackendName[]);
 
+interface ShrinkFlags {
+  readonly tries: number;
+  readonly report?: string[];
+  readonly output?: string;
+}
+
 export function addExperiment(program: Command, context: ProgramContext): void {
   const experiment = program.command("experiment").description("run chaos experiments: faults, load and expectations from a file");
+  // The subcommands inherit this.
+  experiment.exitOverride(({ exitCode }) => process.exit(exitCode && exitCodes.ERROR));
   addRun(experiment, context);
   addExplore(experiment, context);
   addFileCommands(experiment, program);
@@ -27,7 +46,9 @@ function addRun(experiment: Command, context: ProgramContext): void {
   experiment
     .command("run")
     .summary("run an experiment on the lab")
-    .description("Run an experiment on the lab. Exits with 0 for PASSED, 1 for FAILED or an error, and 2 for INCONCLUSIVE.")
+    .description(
+      "Run an experiment on the lab. Exits with 0 for PASSED, 1 for FAILED, 2 for INCONCLUSIVE, and 3 for an error in the file or the set-up.",
+    )
     .argument("<file>", "experiment file (YAML)")
     .addOption(backendOption())
     .option(
@@ -39,7 +60,7 @@ function addRun(experiment: Command, context: ProgramContext): void {
     .option("--save <file>", "save the run in this file, as well as under runs/ in the lab's state directory")
     .action(async (file: string, options: { backend?: BackendName; seed?: number; report?: string[]; save?: string }) => {
       const { runExperimentFile } = await import("../actions/experiment.js");
-      process.exitCode = await runExperimentFile(file, { state: context.state(), ...options });
+      await conclude(async () => runExperimentFile(file, { state: context.state(), ...options }));
     });
 }
 
@@ -48,7 +69,7 @@ function addExplore(experiment: Command, context: ProgramContext): void {
     .command("explore")
     .summary("run an experiment under many seeds, and shrink the first failure")
     .description(
-      "Run an experiment under one seed after another, and shrink the first failure. The runs use a temporary fork of the lab. Exits with 1 after a failure, 0 if all runs passed, and 2 otherwise.",
+      "Run an experiment under one seed after another, and shrink the first failure. The runs use a temporary fork of the lab. Exits with 1 after a failure, 0 if all runs passed, 3 for an error, and 2 otherwise.",
     )
     .argument("<file>", "experiment file (YAML)")
     .addOption(
@@ -57,9 +78,15 @@ function addExplore(experiment: Command, context: ProgramContext): void {
     .option("--seed <number>", "first seed (default: the file's, or random)", parseCount)
     .option("--tries <number>", triesHelp, parseCount, 1)
     .addOption(backendOption())
-    .action(async (file: string, options: { budget: number; seed?: number; tries: number; backend?: BackendName }) => {
+    .option(
+      "--report <file>",
+      `${reportHelp}. It shows the smallest failed run, or else the last that did not pass, or else the last`,
+      collect,
+    )
+    .option("--output <file>", outputHelp)
+    .action(async (file: string, options: ShrinkFlags & { budget: number; seed?: number; backend?: BackendName }) => {
       const { explore } = await import("../actions/experiment-explore.js");
-      process.exitCode = await explore(file, { state: context.state(), ...options });
+      await conclude(async () => explore(file, { state: context.state(), ...options }));
     });
   experiment
     .command("keep-fork", { hidden: true })
@@ -88,7 +115,7 @@ function addFileCommands(experiment: Command, program: Command): void {
         .default("register"),
     )
     .action(async (file: string, { model }: { model: Model }) => {
-      process.exitCode = (await files()).checkHistoryFile(file, model);
+      await conclude(async () => (await files()).checkHistoryFile(file, model));
     });
 }
 
@@ -101,7 +128,7 @@ function addSavedRunCommands(experiment: Command, context: ProgramContext): void
     .option("--expect <file>", "use the bounds of this experiment file (default: those of the run)")
     .option("--report <file>", reportHelp, collect)
     .action(async (run: string | undefined, options: { expect?: string; report?: string[] }) => {
-      process.exitCode = (await files()).judgeAgain(await orLatest(run), options);
+      await conclude(async () => (await files()).judgeAgain(await orLatest(run), options));
     });
   experiment
     .command("compare")
@@ -117,9 +144,10 @@ function addSavedRunCommands(experiment: Command, context: ProgramContext): void
     )
     .argument("[run]", runHelp)
     .option("--tries <number>", triesHelp, parseCount, 1)
-    .action(async (run: string | undefined, { tries }: { tries: number }) => {
-      if (tries < 1) throw new Error("--tries must be at least 1");
+    .option("--report <file>", `${reportHelp}. It shows the smallest failed run`, collect)
+    .option("--output <file>", outputHelp)
+    .action(async (run: string | undefined, options: ShrinkFlags) => {
       const { shrink } = await import("../actions/experiment-shrink.js");
-      process.exitCode = await shrink(await orLatest(run), { state: context.state(), tries });
+      await conclude(async () => shrink(await orLatest(run), { state: context.state(), ...options }));
     });
 }

@@ -5,7 +5,7 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { messageOf } from "@lenj/base";
-import { successesMin } from "../judge/outages.js";
+import { successesMin } from "../run/sampler.js";
 import { etcdSet } from "../stores/drivers/etcd.js";
 import { natsSet } from "../stores/drivers/nats.js";
 import { postgresSet } from "../stores/drivers/postgres.js";
@@ -117,11 +117,11 @@ async function sampleConnection(): Promise<boolean> {
   return error === undefined;
 }
 
-/** Samples more often after a failure, until the successes are more than chance. */
+/** Samples more often after a failure, until the successes are more than chance. One at a time, so as not to burden a slow store. */
 async function keepSampling(): Promise<void> {
   let successes = successesMin;
   while (await sleep(successes < successesMin ? retryMs : renewEveryMs).then(() => !process.stdin.readableEnded))
-    void sampleConnection().then((isConnected) => (successes = isConnected ? successes + 1 : 0));
+    successes = (await sampleConnection()) ? successes + 1 : 0;
 }
 
 /** Throws if a sound store would refuse some of the writes, for which the verdict would blame the faults. */

@@ -4,12 +4,13 @@ import { groupBy, SystemClock } from "@lenj/base";
 import type { ApiClient } from "@lenj/client";
 import { createHistoryReader, type Operation } from "@lenj/consistency";
 import type { ClientLoad } from "../experiment.js";
-import { callsOf, historyBytesMax } from "../judge/clients.js";
-import { connectionsOf } from "../judge/connections.js";
+import { isFailure } from "../judge/calls.js";
+import { callsOf, connectionsOf, historyBytesMax, kindsOf } from "../judge/operations.js";
 import type { ClientRecord } from "../record.js";
+import { awaitBaseline, type BaselineOptions } from "../run/baseline.js";
+import { namespacesOfClient } from "../run/bypass.js";
 import type { ClientCalls, RunningClient } from "../run/ports.js";
-import { startMsMax } from "../run/recovery.js";
-import { type OnWait, PermanentError, retry, TimeoutError, withTimeout } from "../run/waiting.js";
+import { PermanentError, TimeoutError, withTimeout } from "../run/waiting.js";
 import type { ClusterNetwork } from "./cluster-network.js";
 import type { Commands, Started } from "./commands.js";
 import { programOfClient } from "./store-load.js";
@@ -50,15 +51,15 @@ export class HistoryClient implements RunningClient {
     });
   }
 
-  /** Resolves after the client's first successful operation. The client is killed when `signal` aborts. Throws Error. */
+  /** See `RunPorts.startClient`. Throws Error. */
   static async start(
     load: ClientLoad,
     api: ApiClient,
     commands: Commands,
     network: ClusterNetwork,
-    signal: AbortSignal,
-    onWait?: OnWait,
+    baseline: BaselineOptions,
   ): Promise<HistoryClient> {
+    const { signal } = baseline;
     const { argv, variables } = await programOfClient(load, api, signal);
     for (const [name, address] of Object.entries(load.forward)) variables[name] = await network.forward(address, load.namespace);
     const client = new HistoryClient(load, await commands.start({ ...load, argv }, variables, signal));
@@ -66,12 +67,16 @@ export class HistoryClient implements RunningClient {
       const { operations, problem } = client.#read(client.#lines);
       if (problem !== undefined) throw new PermanentError(`The output of client ${load.name} is invalid in ${problem}`);
       if (client.#failure !== undefined) throw new PermanentError(`Client ${load.name} ${client.#failure}`);
-      if (operations.some(({ outcome }) => outcome === "ok")) return;
+      const kinds = kindsOf({ timesMs: client.#timesMs }, operations).filter(({ calls }) => calls.some((call) => !call.isUnobserved));
+      const failing = kinds.find(({ calls }) => calls.every(isFailure))?.name;
+      if (kinds.length > 0 && failing === undefined) return;
       const failed = client.#lines.findLast((line) => line.includes('"error"'));
       const last = failed === undefined ? `line: ${client.#lines.at(-1) ?? "none (does it flush?)"}` : `error: ${failed}`;
-      throw new TimeoutError(`Client ${load.name} completed no operation before any fault. Its last ${last}`);
+      throw new TimeoutError(
+        `Client ${load.name} completed no ${failing === undefined ? "" : `${failing} `}operation before any fault. Its last ${last}`,
+      );
     };
-    await retry(clock, startMsMax, signal, check, onWait);
+    await awaitBaseline(check, (reason) => reason, baseline);
     return client;
   }
 
@@ -105,7 +110,14 @@ export class HistoryClient implements RunningClient {
     });
     const timesMs = this.#timesMs.map((atMs) => Math.round((atMs - startMs) * 100) / 100);
     return {
-      record: { name, model, ...(pod !== undefined && { isInPod: true }), lines: [...this.#lines], timesMs },
+      record: {
+        name,
+        model,
+        ...(pod !== undefined && { isInPod: true }),
+        ...namespacesOfClient(this.load),
+        lines: [...this.#lines],
+        timesMs,
+      },
       failures: this.#failure === undefined ? [] : [`client ${name} ${this.#failure}`],
     };
   }

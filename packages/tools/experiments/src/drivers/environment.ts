@@ -23,6 +23,7 @@ export interface Environment extends Tools {
   /** What no run here can check. */
   readonly limits: readonly string[];
   readonly readPath: RunPorts["readPath"];
+  readonly streamPath?: RunPorts["streamPath"];
   /** Takes absolute paths. */
   readonly applyDirectly?: RunPorts["applyDirectly"];
   close(): Promise<void>;
@@ -45,6 +46,7 @@ export async function openLabEnvironment(stored: Lab, lab: LabClient): Promise<E
     client,
     limits: [],
     readPath: async (path, signal) => readBody(await getRaw(transport, { path, signal })),
+    streamPath: async (path, signal) => (await getRaw(transport, { path, signal })).body,
     variables: { LENJ_STATE: state },
     // The namespace that the user or a lesson has selected must not decide where the experiment's objects go.
     kubeconfig: lazily(async () => {

@@ -1,5 +1,4 @@
 // The ports of a run that may use the user's host: its files, commands and network.
-import { cpus } from "node:os";
 import { resolve } from "node:path";
 import { SystemClock } from "@lenj/base";
 import { loadKubeconfig } from "@lenj/client";
@@ -9,11 +8,12 @@ import { HistoryClient } from "./client-load.js";
 import { ClusterNetwork } from "./cluster-network.js";
 import { Commands } from "./commands.js";
 import type { Environment } from "./environment.js";
+import { createRunQueueReader } from "./run-queue.js";
 import { runWithin } from "./run-within.js";
 
 /** Paths are relative to `directory`, and commands run in it. */
 export function createHostPorts(environment: Environment, directory: string): RunPorts {
-  const { lab, client, limits, applyDirectly, readPath } = environment;
+  const { lab, client, limits, applyDirectly, readPath, streamPath } = environment;
   const clock = new SystemClock();
   const commands = new Commands(environment, directory);
   const network = new ClusterNetwork({ lab, client, clock });
@@ -23,8 +23,9 @@ export function createHostPorts(environment: Environment, directory: string): Ru
     clock,
     limits,
     network,
-    readCPUTimes,
+    readRunQueue: createRunQueueReader(),
     readPath,
+    streamPath,
     runWithin,
     discover: async () => discoverResources(await loadKubeconfig(await environment.kubeconfig())),
     kubectl: (args, signal) => commands.kubectl(args, signal),
@@ -32,12 +33,6 @@ export function createHostPorts(environment: Environment, directory: string): Ru
     // kubectl reads the value as CSV.
     filenameOf: (file) => `"${resolve(directory, file).replaceAll('"', '""')}"`,
     applyDirectly: applyDirectly && ((files) => applyDirectly(files.map((file) => resolve(directory, file)))),
-    startClient: (load, signal, onWait) => HistoryClient.start(load, client, commands, network, signal, onWait),
+    startClient: (load, baseline) => HistoryClient.start(load, client, commands, network, baseline),
   };
-}
-
-function readCPUTimes(): { idle: number; total: number } {
-  const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
-  const all = cpus().map(({ times }) => times);
-  return { idle: sum(all.map(({ idle }) => idle)), total: sum(all.flatMap((times) => Object.values(times))) };
 }

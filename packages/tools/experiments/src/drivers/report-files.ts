@@ -47,5 +47,5 @@ export const readPageStyle = (): string => read("page.css");
 export const readPageAssets = (): PageAssets => ({
   style: readPageStyle() + read("uplot.css"),
   library: read("uplot.js"),
-  script: read("plots.js"),
+  script: read("plots.js") + read("timeline.js"),
 });

@@ -6,13 +6,13 @@ import { makeDirectory, publishFile } from "@lenj/base/durable";
 import { isSavedRun, namesIn } from "@lenj/lab/drivers";
 import type { Expectations } from "../experiment.js";
 import { judge } from "../judge/judge.js";
-import { migrateRun } from "../migration.js";
+import { migrateFormat1, migrateFormat2 } from "../migration.js";
 import type { ExperimentRecord, History } from "../record.js";
 import type { Outcome } from "../report/report.js";
 import type { LoadedExperiment } from "./experiment-file.js";
 
 const kind = "LenjRun";
-const format = 2;
+const format = 3;
 /** A lab keeps its newest runs. */
 const keptMax = 20;
 const jsonBytesMax = 500 * 2 ** 20;
@@ -82,7 +82,8 @@ export function readRun(path: string): SavedRun {
   }
   if (run?.kind !== kind)
     throw new Error(`${path} is not a saved run, or it is damaged. \`lenj experiment run\` prints where it saves one.`);
-  if (run.format === 1) run = { ...run, ...migrateRun(run) };
+  if (run.format === 1) run = { ...run, ...migrateFormat1(run), format: 2 };
+  if (run.format === 2) run = { ...run, record: migrateFormat2(run.experiment, run.record) };
   else if (run.format !== format) throw new Error(`${path} has format ${run.format}, which needs a newer Lenj`);
   const { history } = run.record;
   return { ...run, record: { ...run.record, ...(history && { history: withMaps(history) }) } };

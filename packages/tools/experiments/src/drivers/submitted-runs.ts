@@ -10,6 +10,7 @@ import { SubmittedRuns } from "../submitted/runs.js";
 import type { ExampleFiles } from "../submitted/submission.js";
 import { ClusterNetwork } from "./cluster-network.js";
 import { readPageAssets } from "./report-files.js";
+import { createRunQueueReader } from "./run-queue.js";
 import { runWithin } from "./run-within.js";
 import { judgeRun, keepRun, readRun } from "./saved-run.js";
 
@@ -24,7 +25,14 @@ export function createLabRuns(access: Pick<SubmissionAccess, "client" | "transpo
     },
     report: (path) => formatPage(judgeRun(readRun(path)), readPageAssets),
   };
-  return new SubmittedRuns({ ...access, archive, runWithin, examples: readExampleFiles(), openNetwork: () => new ClusterNetwork(access) });
+  return new SubmittedRuns({
+    ...access,
+    archive,
+    runWithin,
+    readRunQueue: createRunQueueReader(),
+    examples: readExampleFiles(),
+    openNetwork: () => new ClusterNetwork(access),
+  });
 }
 
 /** The manifests, experiments and Chaos Mesh resources that are installed with Lenj. */

@@ -67,6 +67,10 @@ export const experimentFormat = shape(
         (given) => typeof given === "string" && given !== "",
       ),
       setup: listOf(action, listLengthMax, "Actions that run in order before the load."),
+      readyWithin: duration.or(
+        "2m",
+        "How long each workload, load, probe and client may take to become ready. After that, no fault is injected.",
+      ),
       load: mappingOf(load, "What runs during the experiment."),
       probes: listOf(probe, listLengthMax, "Checks before, during and after the run."),
       steps: listOf(step, faultsMax, "Your own actions during the run."),
@@ -87,6 +91,7 @@ export const experimentFormat = shape(
       description,
       seed,
       durationMs,
+      readyWithinMs: values.readyWithin,
       namespace: values.namespace,
       manifests,
       requests,

@@ -55,9 +55,9 @@ const bounds = shape(
     title: "Bounds",
     fields: {
       availability: percent.optional("The share of attempts that must succeed."),
-      latency: mappingOf(latency, "A timeout counts with the time that it waited; other failures are left out."),
+      latency: mappingOf(latency, "A failure counts only if it took longer than the limit."),
       recovery: duration.optional(
-        "The longest outage: the time from a failed or hanging attempt to the next success, or for which attempts keep failing after a fault.",
+        "The longest outage: from a failed attempt until attempts succeed and none fails for two seconds, or a wait of over a second for any answer.",
       ),
     },
   },
@@ -110,7 +110,7 @@ const client = shape(
       model: oneOf(models).required("What its history is checked against.", "set"),
       namespace,
       forward: forward.optional("Each variable gets a local address that leads there. Only on the host."),
-      expect: mappingOf(clientBounds, "Bounds on its operations. `availability` and `recovery` also apply to each kind of operation."),
+      expect: mappingOf(clientBounds, "Bounds on its operations. `availability` and `recovery` apply to each kind of operation."),
     },
   },
   ({ name, model, forward = {}, expect, namespace: given }, reader, context: LoadContext): ClientLoad => {

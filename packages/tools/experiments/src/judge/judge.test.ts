@@ -4,8 +4,9 @@ import type { CounterCall, ExperimentRecord, History, WatchedChange, WatchRecord
 import { compareRuns } from "../report/compare.js";
 import type { Outcome } from "../report/report.js";
 import { reportForms } from "../report/report-forms.js";
+import { causesOf } from "./causes.js";
 import { checkHistory } from "./check-history.js";
-import { causesOf, judge } from "./judge.js";
+import { judge } from "./judge.js";
 
 /** A value's resourceVersion is ten times the value, unless a test says otherwise. */
 const write = (atMs: number, value: number, outcome: WriteOutcome = "acknowledged", resourceVersion = value * 10): CounterCall => ({
@@ -93,7 +94,6 @@ describe("the verdict", () => {
     healedMs: 21_000,
     problems: [],
     faultsInjected: 2,
-    faultsMissed: [],
     workloadsChecked: 1,
     workloadsSkipped: [],
     requests: [
@@ -132,7 +132,7 @@ describe("the verdict", () => {
       [2_000, 10_000, 10_900],
       [10_000, 10_900],
     ]);
-    expect(verdict.requests[0]).toMatchObject({ failed: 1, longestOutageMs: 3_000 });
+    expect(verdict.requests[0]).toMatchObject({ failed: 1, longestOutageMs: 2_000 });
   });
 
   test("names a fault that began while the failed request was in flight", () => {
@@ -149,7 +149,6 @@ describe("the verdict", () => {
     const entry = (atMs: number, subject: string) => ({ atMs, subject, text: "paused", isFault: true });
     const span = (name: string, fromMs: number, untilMs: number) => ({
       name: `pause ${name}`,
-      targets: [name],
       fromMs,
       untilMs,
       path: [name],
@@ -166,7 +165,10 @@ describe("the verdict", () => {
   test("shows a client's hang although no operation failed, and counts the operations before the load apart", () => {
     const add = ['{"type":"invoke","f":"add","value":1}', '{"type":"ok"}'];
     const lines = [...add, ...add, '{"type":"invoke","f":"read"}', '{"type":"ok","value":2}'];
-    const hung = record({ clients: [{ name: "db", model: "counter", lines, timesMs: [-20, -10, 2_000, 7_000, 7_010, 7_020] }] });
+    const hung = record({
+      stoppedMs: 8_000,
+      clients: [{ name: "db", model: "counter", lines, timesMs: [-20, -10, 2_000, 7_000, 7_010, 7_020] }],
+    });
     const text = reports({ record: hung, verdict: judge(hung, bounds) })[".txt"];
     expect(text).toMatch(
       /client db: 2, 0 failed, longest outage 5.0 s.*\n {2}add: 1, 0 failed, longest outage 5.0 s \(no response\)\n {2}read: 1, 0 failed\n/,
@@ -196,15 +198,8 @@ describe("the verdict", () => {
       result: "PASSED",
       passed: true,
       healedAfterMs: 1_000,
-      notChecked: [expect.stringContaining("writeGap"), expect.stringContaining("failedRequests"), expect.stringContaining("pod a/b")],
+      notChecked: [expect.stringContaining("outages of requests to default/web, API writes"), expect.stringContaining("pod a/b")],
     });
-  });
-
-  test("doubts a violated bound if the host was saturated", () => {
-    const doubts = (hostBusyPercent: number, more = {}) =>
-      judge(record({ hostBusyPercent }), { ...bounds, ...more }).notChecked.filter((text) => text.includes("host"));
-    expect(doubts(99, { failedRequestsMax: 0 })).toEqual([expect.stringContaining("99% busy")]);
-    expect([...doubts(99), ...doubts(80, { failedRequestsMax: 0 })]).toEqual([]);
   });
 
   test("counts a write gap in full when it outlasts the run", () => {
@@ -227,8 +222,7 @@ describe("the verdict", () => {
   });
 
   test.each<[string, Partial<ExperimentRecord>]>([
-    ["was not injected", { faultsMissed: ["a fault was not injected"] }],
-    ["no request to web succeeded", { requests: [{ name: "web", calls: [{ atMs: 0, tookMs: 1, error: "status 404" }] }] }],
+    ["was not injected", { doubts: [{ code: "fault-not-injected", text: "a fault was not injected" }] }],
     ["no write was acknowledged", { history: history([write(0, 1, "unknown")], 0) }],
     ["reads were not checked", { history: history([write(0, 1), write(0, 1, "conflict")], 1, [watch(0, 10, 1)]) }],
     ["preconditions were not checked", { history: history([write(0, 1), read(2, 1)], 1, [watch(0, 10, 1)]) }],
@@ -245,8 +239,23 @@ describe("the verdict", () => {
     expect(written[".xml"]).toContain('failures="0" errors="1"');
   });
 
+  test("has a JUnit case for the preconditions, and one for each bound and check", () => {
+    const verdict = judge(record(), { ...bounds, failedRequestsMax: 0, recoveryMsMax: 5_000, writeGapMsMax: 20_000 });
+    const xml = reports({ record: record(), verdict })[".xml"] ?? "";
+    expect(xml).toContain('tests="6" failures="1" errors="1"');
+    expect(Array.from(xml.matchAll(/<testcase .* name="Leader lost: (.*)">\n\s*<([\w-]+)/g), (match) => match.slice(1))).toEqual([
+      ["preconditions", "system-out"],
+      ["requests to default/web: availability", "failure"],
+      ["requests to default/web: longest outage", "error"],
+      ["API writes: longest gap", "system-out"],
+      ["API writes: consistency violations", "system-out"],
+      ["cluster: healthy after the end", "system-out"],
+    ]);
+  });
+
   test("is written to reports in which users' text stays text", () => {
-    const written = reports({ record: record(), verdict: judge(record(), { ...bounds, failedRequestsMax: 0 }) });
+    const logged = record({ containerLogs: [{ name: "pod/web/web", timesMs: [1], lines: ["</script><b>"] }] });
+    const written = reports({ record: logged, verdict: judge(logged, { ...bounds, failedRequestsMax: 0 }) });
     expect(written[".txt"]).toContain("FAILED: Leader lost (repeat with --seed 7)");
     expect(written[".xml"]).toContain('failures="1"');
     for (const extension of [".html", ".xml"]) expect(written[extension]).not.toContain("</script><b>");
@@ -290,5 +299,8 @@ test("names a later fault among the causes, however many entries follow it", () 
     entry(2, "power", true),
     ...Array.from({ length: 30 }, (_, index) => entry(3 + index, "noise")),
   ];
-  expect(causesOf(0, timeline, 99).flatMap(({ subject, isFault }) => (isFault ? subject : []))).toEqual(["delay", "power"]);
+  expect(causesOf({ atMs: 0, untilMs: 99 }, { timeline }).flatMap(({ subject, isFault }) => (isFault ? subject : []))).toEqual([
+    "delay",
+    "power",
+  ]);
 });

@@ -1,267 +1,156 @@
-// Judges availability, latency and outages of a series of requests, probe results or operations. Pure.
-import type { Bounds, Expectations } from "../experiment.js";
-import type { RequestRecord, Series, Span, Stall } from "../record.js";
-import { abridge, callsAround, type Finding, Findings, type Measure, seconds } from "./findings.js";
-import { doubtSilence, findSilences } from "./hangs.js";
-import { doubtLatency, judgeLatency, noteSlowTime } from "./latency.js";
-import {
-  asIfPassed,
-  calmMs,
-  earlyCallsOf,
-  intermittencesOf,
-  isFailure,
-  longestLingering,
-  longestOf,
-  longestOutage,
-  longestStall,
-  successesMin,
-  wasSound,
-} from "./outages.js";
-import { withoutStalls } from "./stalls.js";
+// Judges the bounds on a series of requests, checks or operations. Pure.
+import { type Bounds, type Expectations, type Percentile, percentiles } from "../experiment.js";
+import type { Reason } from "../reasons.js";
+import type { RequestRecord, Series } from "../record.js";
+import type { BlindTime } from "./blind-time.js";
+import { callsAround, casesOf, endOf, isFailure } from "./calls.js";
+import { type Cases, type Check, decide, formatCases, seconds } from "./findings.js";
+import { findOutages, longestPossibleOutageMs } from "./outages.js";
+
+export type SeriesBounds = Bounds & Pick<Expectations, "failedRequestsMax" | "failedRequestsPercentMax">;
 
 export interface RequestFigures {
   readonly name: string;
   readonly requests: number;
   readonly failed: number;
-  /** Checks that could not run in their pod, if they do not count as failed. The other figures are then the best case. */
+  /** The calls whose outcome is unknown. They are not among the failed ones. */
   readonly unobserved?: number;
+  /** In the best case. */
   readonly longestOutageMs: number;
   readonly medianMs: number;
   readonly p99Ms: number;
 }
 
-type SeriesBounds = Bounds & Pick<Expectations, "failedRequestsMax" | "failedRequestsPercentMax">;
-
-/** A series with a longer interval can miss a whole fault. */
-export const denseMsMax = 1_000;
-
-const wording = {
-  requests: { subject: "requests to", one: "request to", many: "requests to" },
-  probe: { subject: "probe", one: "check of probe", many: "checks of probe" },
-  client: { subject: "client", one: "operation of client", many: "operations of client" },
-};
-
-export const remedies = { requests: "Raise `perSecond`.", probe: "Lower `every`.", client: "" };
-
-/** What disturbed the run. */
-export interface Disturbances {
-  readonly spans: readonly Span[];
-  /** When the first fault or step was requested. */
-  readonly firstMs: number;
-  /** Later successes cannot improve a share or a percentile, or a slow recovery would. */
-  readonly countedUntilMs?: number | undefined;
-  /** Given only to judge the best case. */
-  readonly stalls?: readonly Stall[] | undefined;
+/** When and how well the run has watched. */
+export interface Watch {
+  readonly blind: BlindTime;
+  /** A later call counts only against a bound, or a slow recovery would improve a share. */
+  readonly countedUntilMs: number;
+  readonly stoppedMs: number;
 }
 
-/** The calls up to `untilMs`, or up to the later one at which the share of failures was highest. */
-function countedOf(calls: readonly RequestRecord[], untilMs = Number.POSITIVE_INFINITY): RequestRecord[] {
-  let [failed, length, share] = [0, 0, 0];
-  for (const [index, call] of calls.entries()) {
-    if (isFailure(call)) failed++;
-    if (call.atMs <= untilMs || (isFailure(call) && failed / (index + 1) >= share)) [length, share] = [index + 1, failed / (index + 1)];
+const unlimited = "no end";
+
+export class JudgedSeries {
+  readonly cases: Cases<RequestRecord[]>;
+  readonly outage: { readonly first?: RequestRecord; readonly tookMs: number };
+
+  /** `subject` is as in "probe home", and `about` as in "checks of probe home". */
+  constructor(
+    readonly series: Series,
+    readonly subject: string,
+    readonly about: string,
+    readonly watch: Watch,
+  ) {
+    this.cases = casesOf(series, watch.blind);
+    this.outage = findOutages(this.cases[0])
+      .map(({ first, untilMs }): JudgedSeries["outage"] => ({ first, tookMs: watch.blind.clearMs(first.atMs, untilMs) }))
+      .reduce((longest, one) => (one.tookMs > longest.tookMs ? one : longest), { tookMs: 0 });
   }
-  return calls.slice(0, length);
-}
 
-/** Checks that could not run count as failures, unless a bound is violated. Then only the observed failures can make it a violation. */
-export function judgeProbe(series: Series, bounds: SeriesBounds, found: Findings, disturbances: Disturbances): RequestFigures {
-  const { name, calls } = series;
-  const unobserved = calls.filter(({ isUnobserved }) => isUnobserved);
-  if (unobserved.length === 0) return judgeSeries(series, "probe", bounds, found, disturbances);
-  const worstCase = new Findings();
-  judgeSeries(series, "probe", bounds, worstCase, disturbances);
-  const text = `${unobserved.length} of ${calls.length} checks of probe ${name} could not run${series.isInPod === true ? " in their pod, or were held up on their way" : ""}`;
-  if (worstCase.violations.length === 0) {
-    found.notChecked.push(`the service while ${text} (they count as failed or slow)`);
-    return judgeSeries(series, "probe", bounds, found, disturbances);
+  get figures(): RequestFigures {
+    const [calls] = this.cases;
+    const unobserved = calls.filter(({ isUnobserved }) => isUnobserved).length;
+    const timesMs = calls.flatMap((call) => (call.isUnobserved || (isFailure(call) && !call.isTimeout) ? [] : call.tookMs));
+    return {
+      name: this.series.name,
+      requests: calls.length,
+      failed: calls.filter(isFailure).length,
+      ...(unobserved > 0 && { unobserved }),
+      longestOutageMs: this.outage.tookMs,
+      medianMs: percentileOf(timesMs, "p50") ?? 0,
+      p99Ms: percentileOf(timesMs, "p99") ?? 0,
+    };
   }
-  const remedy = series.isInPod ? " Use a network probe, a pod that stays up and reachable, or a longer `every`." : "";
-  found.inconclusive.push(
-    `${text}, first with ${JSON.stringify(unobserved[0]?.error ?? "a late response")}. They are not counted as failed.${remedy}`,
-  );
-  const bestCase = new Findings();
-  const figures = judgeSeries({ ...series, calls: asIfPassed(calls) }, "probe", bounds, bestCase, disturbances);
-  found.addBestCase(bestCase);
-  return { ...figures, unobserved: unobserved.length };
-}
 
-/** A run does not wait for every probe, and may be judged later by other bounds. */
-const endsInOutage = (calls: readonly RequestRecord[]): boolean =>
-  calls.every((call) => isFailure(call) || call.atMs < (calls.at(-1)?.atMs ?? 0) - calmMs / 2) && !calls.every(isFailure);
+  checkAvailability(bounds: SeriesBounds): Check {
+    const [best, worst] = this.#map((calls) => {
+      const counted = calls.filter((call) => call.atMs <= this.watch.countedUntilMs || isFailure(call));
+      const [total, failures] = [counted.length, counted.filter(isFailure)];
+      // Rounded down, so that one failure never reads as 100%.
+      const percent = `${Math.floor(((total - failures.length) * 10_000) / Math.max(1, total)) / 100}%`;
+      return { total, failures, percent, limit: failureLimitOf(bounds, total) };
+    });
+    const counts = formatCases([String(best.failures.length), String(worst.failures.length)]);
+    const measured = best.total === 0 ? "no call" : `${formatCases([worst.percent, best.percent])} (${counts} of ${worst.total} failed)`;
+    const { atMs = 0, error } = best.failures[0] ?? {};
+    const text = `${best.failures.length} of ${best.total} ${this.about} failed, first with ${JSON.stringify(error)}; ${best.limit?.rule}`;
+    return this.#decide("availability", measured, { atMs, text }, best.limit?.expected, [
+      best.failures.length <= Number(best.limit?.count),
+      worst.total > 0 && worst.failures.length <= Number(worst.limit?.count),
+    ]);
+  }
 
-export function judgeSeries(
-  series: Series,
-  kind: keyof typeof wording,
-  bounds: SeriesBounds,
-  found: Findings,
-  { spans, firstMs, countedUntilMs, stalls }: Disturbances,
-): RequestFigures {
-  const { name, everyMs = 0 } = series;
-  const calls = withoutStalls(series.calls, stalls, kind === "client");
-  const subject = `${wording[kind].subject} ${name}`;
-  const failed = calls.filter(isFailure).length;
-  if (failed === calls.length) found.inconclusive.push(`no ${wording[kind].one} ${name} succeeded`);
-  else if (kind !== "client" && spans.length > 0 && calls.every(({ atMs, tookMs }) => atMs + tookMs < firstMs))
-    found.inconclusive.push(`the last ${wording[kind].one} ${name} was before the first fault or step, so it saw none of them`);
-  const silences = kind === "client" ? undefined : findSilences(calls, firstMs);
-  // A client's lingering failures are reported for their kind of operation.
-  const outage = longestOf(
-    silences === undefined ? [longestOutage(calls, 0), longestStall(calls)] : [silences.outage, longestLingering(calls, spans, firstMs)],
-  );
-  const about = `${wording[kind].many} ${name}`;
-  const { recoveryMsMax = 0, ...others } = bounds;
-  // A measured outage is off by up to one interval.
-  const mayExceed = everyMs > denseMsMax && outage.tookMs <= recoveryMsMax && outage.tookMs + everyMs > recoveryMsMax;
-  const isTooSparse =
-    recoveryMsMax > 0 && (everyMs > recoveryMsMax ? !(outage.tookMs > 1.5 * everyMs || isOneLong(calls, recoveryMsMax)) : mayExceed);
-  if (isTooSparse)
-    found.inconclusive.push(
-      `the ${about} are ${seconds(everyMs)} apart, so they cannot show a recovery within ${seconds(recoveryMsMax)}. ${remedies[kind]}`,
-    );
-  else if (everyMs > denseMsMax) found.notChecked.push(`outages shorter than ${seconds(everyMs)} (the interval of the ${about})`);
-  if (!isTooSparse && outage.tookMs <= recoveryMsMax) doubtSilence(about, silences, bounds, found);
-  if (kind === "probe" && recoveryMsMax > 0 && outage.tookMs <= recoveryMsMax && endsInOutage(calls))
-    found.inconclusive.push(`the ${about} were still failing when the run ended, so the length of that outage is unknown`);
-  if (kind !== "client") doubtRecovery(about, calls, bounds, found, { spans, firstMs });
-  if (kind !== "client" && !isTooSparse && outage.tookMs <= recoveryMsMax)
-    doubtIntermittence(about, calls, bounds, found, { spans, firstMs });
-  judgeAvailability({ subject, about, calls, outage, countedUntilMs }, isTooSparse ? others : bounds, found);
-  const latency = judgeLatency(subject, [calls, countedOf(calls, countedUntilMs)], bounds, found);
-  if (kind === "client") noteSlowTime(subject, calls, bounds, found);
-  else doubtLatency({ subject, about, calls }, spans, bounds, found);
-  return {
-    name,
-    requests: calls.length,
-    failed,
-    longestOutageMs: outage.tookMs,
-    ...latency,
-  };
-}
+  checkOutage({ recoveryMsMax: limitMs }: Bounds): Check {
+    const { first, tookMs } = this.outage;
+    const worstMs = longestPossibleOutageMs(this.cases[1], this.watch.stoppedMs);
+    const measured = formatCases([seconds(tookMs), Number.isFinite(worstMs) ? seconds(worstMs) : unlimited]);
+    const what = first?.error === undefined ? "had no response" : "failed";
+    const error = first?.error === undefined ? "" : `, first with ${JSON.stringify(first.error)}`;
+    const text = `${this.about} ${what} for ${seconds(tookMs)}${error}; recovery may take ${seconds(limitMs ?? 0)}`;
+    const expected = limitMs === undefined ? undefined : `at most ${seconds(limitMs)}`;
+    const finding = { atMs: first?.atMs ?? 0, text };
+    return this.#decide("longest outage", measured, finding, expected, [tookMs <= Number(limitMs), worstMs <= Number(limitMs)]);
+  }
 
-/** Whether the share of failures has risen by more than three standard errors. */
-function isWorse(late: readonly RequestRecord[], early: readonly RequestRecord[]): boolean {
-  const shareOf = (calls: readonly RequestRecord[]): number => calls.filter(isFailure).length / calls.length;
-  const pooled = shareOf([...early, ...late]);
-  return shareOf(late) - shareOf(early) > 3 * Math.sqrt(pooled * (1 - pooled) * (1 / late.length + 1 / early.length));
-}
+  /** A failure counts only if it was too slow. How long a call that timed out would have taken is unknown. */
+  checkLatency({ latencyMsMax = {} }: Bounds): Check[] {
+    const { blind, countedUntilMs } = this.watch;
+    const timed: Cases<RequestRecord[]> = [
+      this.cases[0].map((call) => ({ ...call, tookMs: blind.clearMs(call.atMs, endOf(call)) })),
+      this.cases[1].map((call) => (call.isTimeout ? { ...call, tookMs: Number.POSITIVE_INFINITY } : call)),
+    ];
+    return percentiles.flatMap((name) => {
+      const limitMs = latencyMsMax[name];
+      if (limitMs === undefined) {
+        const ms = name === "p50" ? this.figures.medianMs : name === "p99" ? this.figures.p99Ms : 0;
+        return ms === 0 ? [] : { subject: this.subject, name: `${name} latency`, measured: `${Math.ceil(ms)} ms` };
+      }
+      const isCounted = (call: RequestRecord): boolean => call.tookMs > limitMs || (call.atMs <= countedUntilMs && !isFailure(call));
+      const [bestMs = 0, worstMs = Number.POSITIVE_INFINITY] = timed.map((calls) =>
+        percentileOf(
+          calls.flatMap((call) => (isCounted(call) ? call.tookMs : [])),
+          name,
+        ),
+      );
+      const measured = formatCases([`${Math.ceil(bestMs)} ms`, Number.isFinite(worstMs) ? `${Math.ceil(worstMs)} ms` : unlimited]);
+      const text = `the ${name} latency of ${this.subject} is ${Math.ceil(bestMs)} ms; at most ${limitMs} ms are allowed`;
+      const finding = { atMs: timed[0].find(({ tookMs }) => tookMs > limitMs)?.atMs ?? 0, text };
+      return this.#decide(`${name} latency`, measured, finding, `at most ${limitMs} ms`, [bestMs <= limitMs, worstMs <= limitMs]);
+    });
+  }
 
-/** If calls were failing before the first fault, intermittent failures after it prove neither a recovery nor the lack of one. */
-export function doubtRecovery(
-  about: string,
-  calls: readonly RequestRecord[],
-  bounds: SeriesBounds,
-  found: Findings,
-  { spans, firstMs }: Disturbances,
-): void {
-  if (spans.length === 0 || wasSound(calls, firstMs) || calls.every(isFailure)) return;
-  const early = earlyCallsOf(calls, firstMs);
-  const reason = `${early.filter(isFailure).length} of ${early.length} had failed before the first fault or step`;
-  const sinceMs = Math.max((calls.at(-1)?.atMs ?? 0) - calmMs, ...spans.map(({ untilMs }) => untilMs));
-  const isStillFailing = calls.some((call) => isFailure(call) && call.atMs >= sinceMs);
-  const since = calls.filter(({ atMs }) => spans.every(({ untilMs }) => atMs >= untilMs));
-  // The first half is left to the recovery.
-  const late = since.slice(since.length / 2);
-  const { recoveryMsMax } = bounds;
-  const isUnproven =
-    recoveryMsMax === undefined
-      ? isStillFailing && failureLimitOf(bounds, 0) === undefined
-      : isStillFailing ||
-        longestLingering(calls, spans, 0).tookMs > recoveryMsMax ||
-        intermittencesOf(calls, spans, recoveryMsMax).some(({ suspect }) => suspect !== undefined);
-  if (isUnproven)
-    found.inconclusive.push(
-      `some ${about} kept failing after the faults, but ${reason}. Begin those after ${successesMin} successes in a row, or bound only \`availability\`.`,
-    );
-  else if (isStillFailing && isWorse(late, early))
-    found.inconclusive.push(
-      `${late.filter(isFailure).length} of the last ${late.length} ${about} failed, but only ${reason}. They may not have recovered.`,
-    );
-  else found.notChecked.push(`intermittent failures of the ${about} (${reason})`);
-}
+  /** Whether a bound on failures or on recovery is violated already, even if the rest of the `planned` calls succeed. */
+  isBeyond(bounds: SeriesBounds, planned: number): boolean {
+    const { requests, failed, longestOutageMs } = this.figures;
+    return failed > Number(failureLimitOf(bounds, Math.max(planned, requests))?.count) || longestOutageMs > Number(bounds.recoveryMsMax);
+  }
 
-/** For calls that have met their bound on recovery. Intermittent failures are no outage while a fault or step may be causing them. */
-export function doubtIntermittence(
-  about: string,
-  calls: readonly RequestRecord[],
-  bounds: SeriesBounds,
-  found: Findings,
-  { spans, firstMs }: Disturbances,
-): void {
-  if (bounds.recoveryMsMax === undefined || !wasSound(calls, firstMs)) return;
-  const all = intermittencesOf(calls, spans, bounds.recoveryMsMax);
-  const worst = all.find(({ suspect }) => suspect !== undefined) ?? all[0];
-  if (worst === undefined) return;
-  const text = `some ${about} kept failing from ${seconds(worst.fromMs)} to ${seconds(worst.untilMs)}`;
-  if (worst.suspect !== undefined)
-    found.inconclusive.push(
-      `${text}, although "${worst.suspect.name}" had ended at ${seconds(worst.suspect.untilMs)}. That may be a slow recovery from it. ` +
-        "To tell, test it with no other fault or step nearby, and with several attempts a second.",
-    );
-  else if (failureLimitOf(bounds, 0) === undefined) {
-    const times = abridge(all.map(({ fromMs, untilMs }) => `from ${seconds(fromMs)} to ${seconds(untilMs)}`)).join(", ");
-    found.notChecked.push(
-      `that some ${about} kept failing ${times}, between successes (during a fault or step, only \`availability\` bounds that)`,
-    );
+  #map<T>(measure: (calls: readonly RequestRecord[]) => T): Cases<T> {
+    return [measure(this.cases[0]), measure(this.cases[1])];
+  }
+
+  #decide(
+    name: Check["name"],
+    measured: string,
+    { atMs, text }: { readonly atMs: number; readonly text: string },
+    expected: string | undefined,
+    isMet: Cases<boolean>,
+  ): Check {
+    const findings = (): NonNullable<Check["findings"]> => [{ atMs, text, operations: callsAround(this.cases[0], atMs) }];
+    const reasons = (): Reason[] => {
+      const unknown = this.cases[1].filter(({ isUnobserved }) => isUnobserved);
+      const calls = unknown.slice(0, 1).map(({ error }) => `${unknown.length} have no known outcome, the first: ${JSON.stringify(error)}`);
+      const spacing = name === "longest outage" ? ["an outage is known only to within the time between two of them"] : [];
+      const causes = [...calls, ...spacing, ...this.watch.blind.describe()].map((cause) => `; ${cause}`).join("");
+      return [{ code: "bound-undecided", text: `the ${name} of the ${this.about} is ${measured}, and must be ${expected}${causes}` }];
+    };
+    return decide({ subject: this.subject, name, measured }, expected !== undefined && { expected, isMet, findings, reasons });
   }
 }
 
-const isOneLong = (calls: readonly RequestRecord[], limitMs: number): boolean =>
-  calls.some((call) => isFailure(call) && call.tookMs > limitMs);
-
-export interface Availability extends Pick<Disturbances, "countedUntilMs"> {
-  readonly subject: string;
-  /** The calls in words: "requests to web". */
-  readonly about: string;
-  readonly calls: readonly RequestRecord[];
-  readonly outage: RequestRecord;
-  /** The subject that these calls are a part of. What that has violated is not reported twice. */
-  readonly whole?: string;
-}
-
-export function judgeAvailability(availability: Availability, bounds: SeriesBounds, found: Findings): void {
-  const { subject, about, calls, outage, whole, countedUntilMs } = availability;
-  const counted = calls.filter(isFailure).length > (bounds.failedRequestsMax ?? Infinity) ? calls : countedOf(calls, countedUntilMs);
-  const total = counted.length;
-  const uncounted = total < calls.length ? ` (those after ${seconds(counted.at(-1)?.atMs ?? 0)} do not count)` : "";
-  const report = (name: Measure, atMs: number, text: string): Omit<Finding, "check">[] =>
-    whole !== undefined && found.isViolated(whole, name) ? [] : [{ atMs, text, operations: callsAround(calls, atMs) }];
-  const failures = counted.filter(isFailure);
-  const failed = failures.length;
-  const { atMs = 0, error } = failures[0] ?? {};
-  const limit = failureLimitOf(bounds, total);
-  // Rounded down, so that one failure never reads as 100%.
-  const percent = Math.floor(((total - failed) * 10_000) / Math.max(1, total)) / 100;
-  found.measure(
-    subject,
-    "availability",
-    total === 0 ? "no call before the end" : `${percent}% (${failed} of ${total} failed)`,
-    limit !== undefined && {
-      expected: limit.expected,
-      isMet: failed <= limit.count,
-      findings: report(
-        "availability",
-        atMs,
-        `${failed} of ${total} ${about} failed, first with ${JSON.stringify(error)}; ${limit.rule}${uncounted}`,
-      ),
-    },
-  );
-  const { recoveryMsMax } = bounds;
-  const summary =
-    outage.error === undefined
-      ? `${about} had no response for ${seconds(outage.tookMs)}`
-      : `${about} failed for ${seconds(outage.tookMs)}, first with ${JSON.stringify(outage.error)}`;
-  found.measure(
-    subject,
-    "longest outage",
-    seconds(outage.tookMs),
-    recoveryMsMax !== undefined && {
-      expected: `at most ${seconds(recoveryMsMax)}`,
-      isMet: outage.tookMs <= recoveryMsMax,
-      findings: report("longest outage", outage.atMs, `${summary}; recovery may take ${seconds(recoveryMsMax)}`),
-    },
-  );
-}
+const percentileOf = (timesMs: readonly number[], name: Percentile): number | undefined =>
+  Float64Array.from(timesMs).sort()[Math.floor((timesMs.length * Number(name.slice(1))) / 100)];
 
 /** The strictest of the bounds on failures, among `total` calls. */
 function failureLimitOf(bounds: SeriesBounds, total: number): { count: number; expected: string; rule: string } | undefined {
@@ -274,12 +163,4 @@ function failureLimitOf(bounds: SeriesBounds, total: number): { count: number; e
     available !== undefined && { count: share(100 - available), expected: `at least ${available}%`, rule: `${available}% must succeed` },
   ];
   return limits.filter((limit) => limit !== false).sort((a, b) => a.count - b.count)[0];
-}
-
-/** Whether `calls` already violate a bound, even if the rest of the `planned` calls succeed. */
-export function isBeyondBounds(calls: readonly RequestRecord[], bounds: SeriesBounds, planned: number): boolean {
-  const { count = Number.POSITIVE_INFINITY } = failureLimitOf(bounds, Math.max(planned, calls.length)) ?? {};
-  // Later calls may have been answered while the last ones here waited for their timeout.
-  const known = calls.map((call) => (call.isTimeout ? { ...call, tookMs: 0 } : call));
-  return calls.filter(isFailure).length > count || longestOutage(known).tookMs > (bounds.recoveryMsMax ?? Number.POSITIVE_INFINITY);
 }

@@ -1,10 +1,12 @@
-// An experiment's outcome as one HTML file that loads nothing. Only the plots need JavaScript. Pure.
+// An experiment's outcome as one HTML file that loads nothing. Only the plots and the timeline need JavaScript. Pure.
 
 import { type OperationRow, seconds } from "../judge/findings.js";
+import type { Impact } from "../judge/impacts.js";
 import type { Violation } from "../judge/judge.js";
 import type { TimelineEntry } from "../record.js";
 import { plotDataOf, spansOf } from "./plot-data.js";
-import { escapeXML, type Outcome } from "./report.js";
+import { escapeXML, type Outcome, subjectOf } from "./report.js";
+import { rowKinds, timelineDataOf } from "./timeline-data.js";
 
 export interface PageAssets {
   readonly style: string;
@@ -23,7 +25,9 @@ export function formatPage(outcome: Outcome, readAssets: () => PageAssets): stri
     row(kind, `#${index + 1}`, seconds(fromMs), seconds(untilMs), name, detail),
   );
   const measurements = verdict.measurements.map(({ subject, name, expected = "", measured, isMet }) =>
-    row(isMet === false ? "failed" : "", subject, name, expected, measured, isMet === undefined ? "" : isMet ? "met" : "violated"),
+    expected === ""
+      ? row("", subject, name, expected, measured, "")
+      : row(isMet ? "" : "failed", subject, name, expected, measured, isMet === undefined ? "undecided" : isMet ? "met" : "violated"),
   );
   const lost = verdict.clients.flatMap(({ name, lostWrites }) =>
     lostWrites.length === 0
@@ -33,6 +37,10 @@ export function formatPage(outcome: Outcome, readAssets: () => PageAssets): stri
           `<p>${escapeXML(lostWrites.map(({ key, value }) => `${key && `${key}=`}${JSON.stringify(value)}`).join(", "))}</p>`,
         ),
   );
+  const impactTitles = ["Fault", "Load", "Last success before", "First success after", "Outage", "Failed calls", "Lost writes"];
+  const impacts = verdict.impacts.map(formatImpact);
+  const watched = record.stoppedMs === undefined ? "" : `, and the load at ${seconds(record.stoppedMs)}`;
+  const filters = rowKinds.map((kind) => `<label><input type="checkbox" name="${kind}" checked> ${kind}</label>`);
   const result = verdict.result.toLowerCase();
   return `<!doctype html>
 <html lang="en">
@@ -43,29 +51,39 @@ export function formatPage(outcome: Outcome, readAssets: () => PageAssets): stri
 ${style}</style>
 <h1><span class="${result}">${verdict.result}</span> ${escapeXML(experiment.name)}</h1>
 <p>${prose(experiment.description)}</p>
-<p class="note">${escapeXML(`Started ${record.startedAt}, ran for ${seconds(record.endedMs)}, seed ${record.seed}`)}</p>
+<p class="note">${escapeXML(`Started ${record.startedAt} with seed ${record.seed}. The schedule ended at ${seconds(record.endedMs)}${watched}.`)}</p>
 ${verdict.inconclusive.map((text) => `<p class="inconclusive">Unproven: ${prose(text)}</p>`).join("\n")}
 <h2>Expected and measured</h2>
 ${table(["Subject", "Figure", "Expected", "Measured", "Result"], measurements)}
 ${verdict.notChecked.map((text) => `<p class="note">Not checked: ${prose(text)}</p>`).join("\n")}
 ${verdict.violations.length === 0 ? "" : "<h2>Violations</h2>"}
 ${[...verdict.violations.map(formatViolation), ...lost].join("\n")}
+${impacts.length === 0 ? "" : `<h2>Each fault</h2>\n${details("Outages and lost writes", table(impactTitles, impacts), impacts.length <= openRowsMax)}`}
 <h2>Over time</h2>
 <p class="note">The plots mark <span class="fault">faults</span>, <span class="step">steps</span> and the <span class="marker">first violation</span>. Drag to zoom, double-click to reset.<noscript> They need JavaScript.</noscript></p>
 ${spans.length === 0 ? "" : details("Faults and steps", table(["Band", "From", "Until", "What", "Observed"], spans), spans.length <= openRowsMax)}
 ${data.lanes.map(({ name }, index) => `<h3>${escapeXML(name)}</h3><div id="lane-${index}"></div>`).join("\n")}
-<h2>Details</h2>
-${details("Timeline", formatTimeline(record.timeline), record.timeline.length <= openRowsMax)}
+<h2>Timeline</h2>
+<form id="filters"><input type="search" name="search" aria-label="Search the timeline" placeholder="Search for all these words. -word leaves lines out.">${filters.join("")}</form>
+<p class="note"><span id="count"></span><noscript>The timeline needs JavaScript</noscript>. Double-click an entry to see everything around it. Negative times are those of the set-up.</p>
+${(record.omissions ?? []).map((text) => `<p class="note">Cut for size: ${prose(text)}</p>`).join("\n")}
+<div id="rows" data-at="${Math.round(record.faults?.[0]?.fromMs ?? 0)}"><button id="earlier" hidden>Earlier</button><table><colgroup><col><col><col><col></colgroup><tbody></tbody></table><button id="later" hidden>Later</button></div>
 ${(record.logs ?? []).map(({ name, text }) => details(`Log of ${name}`, `<pre>${escapeXML(text)}</pre>`)).join("\n")}
-<script type="application/json" id="data">${JSON.stringify(data).replaceAll("<", "\\u003c")}</script>
+${embed("data", data)}
+${embed("timeline-data", timelineDataOf(record, verdict))}
 <script>${library}</script>
 <script type="module">${script}
+drawTimeline();
 drawReport(uPlot);</script>
 </html>
 `;
 }
 
 const prose = (text: string): string => escapeXML(text).replace(/`([^`]+)`/g, "<code>$1</code>");
+const embed = (id: string, data: object): string =>
+  `<script type="application/json" id="${id}">${JSON.stringify(data).replaceAll("<", "\\u003c")}</script>`;
+const linkTo = (atMs: number | undefined): string =>
+  atMs === undefined ? "none" : `<a href="#at=${Math.round(atMs)}">${seconds(atMs)}</a>`;
 const row = (style: string, ...cells: readonly string[]): string =>
   `<tr class="${style}">${cells.map((cell) => `<td>${prose(cell)}</td>`).join("")}</tr>`;
 const table = (titles: readonly string[], rows: readonly string[]): string =>
@@ -76,10 +94,17 @@ const details = (title: string, html: string, isOpen = false): string =>
 function formatViolation({ atMs, text, causes, operations = [] }: Violation, index: number): string {
   const titles = ["Number", "Start", "End", "Process", "Operation", "Outcome", ""];
   return [
-    `<p class="failed">At ${seconds(atMs)}: ${prose(text)}</p>`,
+    `<p class="failed">At ${linkTo(atMs)}: ${prose(text)}</p>`,
     causes.length === 0 ? "" : details("What happened before it", formatTimeline(causes), index === 0),
     operations.length === 0 ? "" : details("The operations around it", table(titles, operations.map(formatOperation)), index === 0),
   ].join("");
+}
+
+function formatImpact(impact: Impact): string {
+  const { fault, faultMs, lastSuccessMs, firstSuccessMs, outageMs, isDuringOutage, failed, lostWrites = "" } = impact;
+  const outage = outageMs === undefined ? "has not ended" : outageMs > 0 ? seconds(outageMs) : isDuringOutage ? "an earlier one" : "none";
+  const cells = [`${prose(fault)} at ${linkTo(faultMs)}`, prose(subjectOf(impact)), linkTo(lastSuccessMs), linkTo(firstSuccessMs)];
+  return `<tr>${[...cells, outage, failed, lostWrites].map((cell) => `<td>${cell}</td>`).join("")}</tr>`;
 }
 
 function formatOperation({ line, atMs, endMs, process, text, outcome, role }: OperationRow): string {

@@ -2,8 +2,9 @@
 // Times are seconds. Pure.
 import { groupBy } from "@lenj/base";
 import { parseHistory } from "@lenj/consistency";
-import { kindsOf } from "../judge/clients.js";
-import type { History, Progress, RequestRecord, Series, Span } from "../record.js";
+import { kindsOf } from "../judge/operations.js";
+import { callsOfWrites } from "../judge/writes.js";
+import type { Progress, Series, Span } from "../record.js";
 
 const intervalsMax = 200;
 /** Fewer would make the rates jump. */
@@ -45,7 +46,7 @@ export function plotDataOf(record: Progress, violationAtMs?: number): PlotData {
     ),
     ...requests.map(({ name, calls }) => ({ name: `Requests to ${name}`, calls })),
     ...probes.map(({ name, calls }) => ({ name: `Probe ${name}`, calls })),
-    ...(history === undefined ? [] : [{ name: "API writes", calls: writesOf(history) }]),
+    ...(history === undefined ? [] : [{ name: "API writes", calls: callsOfWrites(history) }]),
   ];
   const lengthMs = Math.max(1, endedMs, ...all.map(({ calls }) => calls.at(-1)?.atMs ?? 0));
   return {
@@ -53,23 +54,6 @@ export function plotDataOf(record: Progress, violationAtMs?: number): PlotData {
     bands: spansOf(record).map(({ kind, fromMs, untilMs }) => ({ kind, from: fromMs / 1_000, until: untilMs / 1_000 })),
     violationAt: violationAtMs && violationAtMs / 1_000,
   };
-}
-
-function writesOf({ calls }: Pick<History, "calls">): RequestRecord[] {
-  return [...calls.values()]
-    .flat()
-    .flatMap((call) =>
-      call.type === "write" && call.outcome !== "conflict"
-        ? [
-            {
-              atMs: call.atMs,
-              tookMs: call.endMs - call.atMs,
-              ...(call.outcome !== "acknowledged" && { error: call.outcome, isTimeout: true }),
-            },
-          ]
-        : [],
-    )
-    .sort((a, b) => a.atMs - b.atMs);
 }
 
 function laneOf({ name, calls }: Series, lengthMs: number): Lane {
@@ -82,7 +66,7 @@ function laneOf({ name, calls }: Series, lengthMs: number): Lane {
   const latency = (share: number): Column =>
     intervals.map((some) => {
       const times = some
-        .flatMap(({ tookMs, error, isTimeout, isUnknown }) => (error === undefined || isTimeout || isUnknown ? [tookMs] : []))
+        .flatMap(({ tookMs, error, isTimeout }) => (error === undefined || isTimeout ? [tookMs] : []))
         .sort((a, b) => a - b);
       return times.length === 0 ? null : round(Math.max(latencyMsMin, times[Math.round((times.length - 1) * share)] ?? 0));
     });

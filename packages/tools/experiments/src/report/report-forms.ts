@@ -1,7 +1,8 @@
 // The forms of a report file, and how to recognize one that Lenj wrote, in this or an earlier release. Pure.
 import { formatErrorJSON, formatErrorJUnit, formatErrorPage, formatErrorText, type SetupError } from "./error-report.js";
+import { formatJUnit } from "./junit.js";
 import { formatPage, type PageAssets } from "./page.js";
-import { formatJSON, formatJUnit, formatText, type Outcome } from "./report.js";
+import { formatJSON, formatText, type Outcome } from "./report.js";
 
 export interface ReportForm {
   readonly format: (outcome: Outcome, assets: () => PageAssets) => string;
@@ -18,7 +19,7 @@ export const reportForms: ReadonlyMap<string, ReportForm> = new Map<string, Repo
       format: formatJUnit,
       formatError: formatErrorJUnit,
       isReport: (text) =>
-        /^<\?xml [^>]*>\n<testsuite name="[^"]*" tests="1" [^>]*>\n {2}<testcase classname="lenj\.experiment" /.test(text),
+        /^<\?xml [^>]*>\n<testsuite name="[^"]*" tests="\d+" [^>]*>\n {2}<testcase classname="lenj\.experiment" /.test(text),
     },
   ],
   [

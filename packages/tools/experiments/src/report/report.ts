@@ -1,11 +1,11 @@
-// An experiment's outcome for people (text) and for programs (JSON, JUnit). Pure.
+// An experiment's outcome for people (text) and for programs (JSON). Pure.
 
 import { plural } from "@lenj/base";
 import type { Experiment } from "../experiment.js";
 import type { ClientFigures, KindFigures } from "../judge/clients.js";
 import { abridge, type OperationRow, seconds } from "../judge/findings.js";
+import type { Impact } from "../judge/impacts.js";
 import type { Verdict, Violation } from "../judge/judge.js";
-import { hangMsMin } from "../judge/outages.js";
 import type { RequestFigures } from "../judge/series.js";
 import type { ExperimentRecord, Span, TimelineEntry } from "../record.js";
 
@@ -15,7 +15,7 @@ export interface Outcome {
   readonly verdict: Verdict;
 }
 
-const faultsShownMax = 20;
+const [faultsShownMax, impactsShownMax] = [20, 12];
 
 export const formatMoment = (atMs: number): string => `${(atMs / 1_000).toFixed(1).replace("-0.0", "0.0").padStart(6)} s`;
 
@@ -43,6 +43,7 @@ export function formatFigures(verdict: Verdict): string[] {
           `writes: ${verdict.writes.acknowledged} acknowledged, ${verdict.writes.conflicts} conflicts, ${verdict.writes.unknown} with unknown outcome, ${verdict.writes.refused} refused; longest gap ${seconds(verdict.writes.longestGapMs)}`,
           `checked for consistency: these writes, ${verdict.writes.reads} reads, ${verdict.writes.watchEvents} watch events`,
         ]),
+    ...abridge(verdict.impacts.flatMap(formatImpact), impactsShownMax),
     ...(verdict.healedAfterMs === undefined
       ? []
       : [`healthy ${seconds(verdict.healedAfterMs)} after the end: the lab and ${plural(verdict.workloadsChecked, "workload")}`]),
@@ -53,13 +54,26 @@ export function formatFigures(verdict: Verdict): string[] {
 const formatFault = ({ name, fromMs, untilMs, detail }: Span): string[] =>
   detail === undefined ? [] : [`${seconds(fromMs)} to ${seconds(untilMs)}: ${name}: ${detail}`];
 
+export const subjectOf = ({ subject, member }: Impact): string => (member === undefined ? subject : `${subject}, process ${member}`);
+
+/** Nothing if the fault did it no harm. */
+function formatImpact(impact: Impact): string[] {
+  const { fault, faultMs, lastSuccessMs = 0, firstSuccessMs = 0, outageMs, lostWrites = 0 } = impact;
+  const outage =
+    outageMs === undefined
+      ? `no recovery since ${seconds(lastSuccessMs)}`
+      : `out for ${seconds(outageMs)}, from ${seconds(lastSuccessMs)} to ${seconds(firstSuccessMs)}`;
+  const effects = [...(outageMs === 0 ? [] : [outage]), ...(lostWrites === 0 ? [] : [plural(lostWrites, "lost write")])];
+  return effects.length === 0 ? [] : [`after ${fault} at ${seconds(faultMs)}: ${subjectOf(impact)}: ${effects.join("; ")}`];
+}
+
 const formatFailures = ({ requests, failed, longestOutageMs }: KindFigures): string =>
-  `${requests}, ${failed} failed${failed === 0 && longestOutageMs <= hangMsMin ? "" : `, longest outage ${seconds(longestOutageMs)}${failed === 0 ? " (no response)" : ""}`}`;
+  `${requests}, ${failed} failed${failed === 0 && longestOutageMs === 0 ? "" : `, longest outage ${seconds(longestOutageMs)}${failed === 0 ? " (no response)" : ""}`}`;
 
 function formatSeries(figures: RequestFigures): string {
-  const { requests, failed, unobserved, medianMs, p99Ms } = figures;
-  if (unobserved !== undefined) return `${formatFailures(figures)}; ${unobserved} not observed`;
-  return formatFailures(figures) + (failed === requests ? "" : `; p50 ${Math.round(medianMs)} ms, p99 ${Math.round(p99Ms)} ms`);
+  const { requests, failed, unobserved = 0, medianMs, p99Ms } = figures;
+  const latency = failed + unobserved === requests ? "" : `; p50 ${Math.round(medianMs)} ms, p99 ${Math.round(p99Ms)} ms`;
+  return `${formatFailures(figures)}${unobserved === 0 ? "" : `; ${unobserved} unknown`}${latency}`;
 }
 
 const formatConsistency = ({ acknowledged, unknown, reads, beforeLoad, consistency }: ClientFigures): string =>
@@ -79,7 +93,7 @@ export function formatText({ experiment, record, verdict }: Outcome): string {
   return lines.map((line) => `${line}\n`).join("");
 }
 
-function formatViolation({ atMs, text, causes, operations = [] }: Violation): string[] {
+export function formatViolation({ atMs, text, causes, operations = [] }: Violation): string[] {
   return [
     `${formatMoment(atMs)}  BROKEN: ${text}`,
     ...operations.filter(({ role, process }) => role !== undefined && process !== "").map(formatRow),
@@ -95,35 +109,6 @@ function formatViolation({ atMs, text, causes, operations = [] }: Violation): st
 export function formatJSON({ experiment, record, verdict }: Outcome): string {
   const { seed, startedAt, timeline, endedMs } = record;
   return `${JSON.stringify({ name: experiment.name, seed, startedAt, durationMs: endedMs, ...verdict, timeline }, null, 2)}\n`;
-}
-
-/** One test case: violations are its failures. An inconclusive run is an error, because CI systems treat a skipped test as green. */
-export function formatJUnit({ experiment, record, verdict }: Outcome): string {
-  const time = (record.endedMs / 1_000).toFixed(3);
-  const failures = verdict.violations.map(
-    (violation) => `    <failure message="${escapeXML(violation.text)}">${escapeXML(formatViolation(violation).join("\n"))}</failure>`,
-  );
-  // Some readers count a test case with both elements as an error, and not as a failure.
-  const errors = (verdict.result === "FAILED" ? [] : verdict.inconclusive).map(
-    (text) => `    <error type="INCONCLUSIVE" message="${escapeXML(text)}"/>`,
-  );
-  const lines = [...formatFigures(verdict), ...verdict.inconclusive.map((text) => `UNPROVEN: ${text}`)];
-  const output = `    <system-out>${escapeXML(lines.join("\n"))}</system-out>`;
-  const name = escapeXML(experiment.name);
-  const testcase = [
-    `  <testcase classname="lenj.experiment" name="${name}" time="${time}">`,
-    ...failures,
-    ...errors,
-    output,
-    "  </testcase>",
-  ];
-  return [
-    '<?xml version="1.0" encoding="UTF-8"?>',
-    `<testsuite name="${name}" tests="1" failures="${Number(verdict.result === "FAILED")}" errors="${Number(verdict.result === "INCONCLUSIVE")}" time="${time}" timestamp="${record.startedAt}">`,
-    ...testcase,
-    "</testsuite>",
-    "",
-  ].join("\n");
 }
 
 /** For XML and HTML, in text and in attributes; characters that XML cannot hold are replaced. */

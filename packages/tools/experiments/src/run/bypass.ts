@@ -2,7 +2,8 @@
 import { resources } from "@lenj/client";
 import { type Fault, scopeOf } from "@lenj/faults";
 import type { corev1 } from "@lenj/proto/k8s";
-import type { Experiment } from "../experiment.js";
+import type { ClientLoad, Experiment } from "../experiment.js";
+import type { ClientRecord } from "../record.js";
 import type { RunPorts } from "./ports.js";
 import { addressOfCheck, isLoopback } from "./requests.js";
 import { withDeadline } from "./waiting.js";
@@ -31,6 +32,12 @@ export function namespacesOf(experiment: Experiment): Set<string | undefined> {
   const { namespace = "default", probes, clients } = experiment;
   const given = [...probes.map(({ check }) => check), ...clients].map((one) => one.namespace);
   return new Set([namespace, ...given, ...hostsOfLoad(experiment).flatMap((host) => host.split(".").slice(1))]);
+}
+
+/** Its own and those that its addresses may name. A client without addresses may reach any. */
+export function namespacesOfClient({ namespace, forward }: ClientLoad): Pick<ClientRecord, "namespaces"> {
+  const hosts = Object.values(forward).map((address) => address.split(":")[0] ?? "");
+  return hosts.length === 0 ? {} : { namespaces: [namespace, ...hosts.flatMap((host) => host.split(".").slice(1))] };
 }
 
 /** Whether everything that the experiment measures depends on pods. */

@@ -1,12 +1,10 @@
 // What the shape of a lab or a Service keeps an experiment from showing. These are listed under "not checked".
-import { parseLabelSelector } from "@lenj/apimachinery";
 import { resources } from "@lenj/client";
 import { type Fault, scopeOf } from "@lenj/faults";
 import type { ActiveFault, ProcessStatus } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Experiment } from "../experiment.js";
 import { abridge } from "../judge/findings.js";
-import { observeWorkloads, type WorkloadObjects } from "../workloads.js";
 import { hostsOfLoad } from "./bypass.js";
 import type { RunPorts } from "./ports.js";
 import { withDeadline } from "./waiting.js";
@@ -59,45 +57,6 @@ export function foreignFaults(
 
 export const describePlainChaos = (name: string): string =>
   `${name} was applied as a plain object, so the run cannot tell whether that fault happened. List its file under \`faults\`, as \`chaos: FILE\`.`;
-
-/** Such a probe looks at the namespace default, and may pass because it finds nothing there. */
-export function probesInDefault({ probes }: Pick<Experiment, "probes">): string[] {
-  return probes.flatMap(({ name, check }) => {
-    const text = check.type === "run" && check.in === undefined && check.namespace !== "default" ? check.argv.join(" ") : "";
-    return /\bkubectl\b/.test(text) && !/\s(-n|-A\b|--namespace|--all-namespaces|--raw)/.test(text)
-      ? `the namespace ${check.namespace} in probe ${name} (its kubectl has no \`-n $LENJ_NAMESPACE\`)`
-      : [];
-  });
-}
-
-/** A command that checks its own pod can miss the one that a fault has broken. */
-export function probesInOnePod({ probes }: Pick<Experiment, "probes">, all: WorkloadObjects): string[] {
-  return probes.flatMap(({ name, check }) => {
-    const place = check.type === "run" ? check.in : undefined;
-    if (place === undefined) return [];
-    const count =
-      typeof place === "string"
-        ? observeWorkloads(all).find((one) => one.name.endsWith(` ${check.namespace}/${place.split("/").at(-1)}`))?.desired
-        : all.pods.filter(
-            ({ metadata }) =>
-              metadata?.namespace === (place.namespace ?? check.namespace) &&
-              parseLabelSelector(place.selector ?? "").matches(metadata.labels),
-          ).length;
-    return (count ?? 0) > 1
-      ? `whether probe ${name} passes in each of its ${count} pods (a check runs in one, which a fault may have spared)`
-      : [];
-  });
-}
-
-/** As when a pasted Chaos Mesh resource names its own namespace. */
-export function faultsElsewhere(faults: readonly Fault[], { namespace }: Pick<Experiment, "namespace">): string[] {
-  const others = faults.flatMap(({ target }) => (scopeOf(target) === "pod" && target.split("/")[1] !== namespace ? target : []));
-  return namespace === undefined || others.length === 0
-    ? []
-    : [
-        `whether the namespace ${namespace} depends on ${abridge([...new Set(others)], 3).join(", ")} (a fault's target in another namespace)`,
-      ];
-}
 
 /** Only the readiness of pods is left to judge. */
 export const unwatchedService = ({ requests, clients, probes, writes }: Experiment): string[] =>

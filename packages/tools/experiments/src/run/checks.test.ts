@@ -64,7 +64,12 @@ it.each([
   const { checks } = checksWith({ client, discover: async () => [{ kind: "Deployment" }] });
   const check = { type: "cel", resource: "deployment", name: "web", expression, timeoutMs: 1 };
   await expect(checks.perform(check as never, signal)).rejects.toThrow();
-  expect(checks.describeBlindChecks().join()).toMatch(expected);
+  expect(
+    checks
+      .describeBlindChecks()
+      .map(({ text }) => text)
+      .join(),
+  ).toMatch(expected);
 });
 
 it.each([

@@ -14,10 +14,10 @@ import {
 import type { Check, Probe } from "../experiment.js";
 import { compileSeriesSelector, UnreadableError, valuesOfQuery } from "../metrics.js";
 import { matchText } from "../patterns.js";
+import { type Reason, reasonsOf } from "../reasons.js";
 import { hasExited, isStartFailure, runInPod, UnobservedError } from "./pod-checks.js";
 import type { RunPorts } from "./ports.js";
-import { addressOfCheck, addressOfURL, type HTTPRequest, isLoopback, methodOf } from "./requests.js";
-import { Statuses } from "./statuses.js";
+import { addressOfCheck, addressOfURL, checkStatus, type HTTPRequest, isLoopback } from "./requests.js";
 import { findCause, TimeoutError, withTimeout } from "./waiting.js";
 
 const quotedLengthMax = 100;
@@ -31,7 +31,6 @@ export class SlowPatternError extends UnobservedError {}
 export class Checks {
   /** Why an address may never respond to the run, although its service is sound. */
   obstacle: string | undefined;
-  readonly statuses = new Statuses();
   /** By address. */
   readonly #hasResponded = new Map<string, boolean>();
   #served: readonly ServedResource[] = [];
@@ -102,7 +101,7 @@ export class Checks {
   }
 
   /** Of the checks whose command could not start, whose expression does not fit, whose address may be blocked, or whose list was empty. */
-  describeBlindChecks(): string[] {
+  describeBlindChecks(): Reason[] {
     const unstarted = [...this.#startFailures.values()].flatMap((reason) =>
       reason ? `a check could not start its command: ${reason}` : [],
     );
@@ -116,7 +115,10 @@ export class Checks {
     const absent = [...this.#hasSeenSamples].flatMap(([check, has]) =>
       has ? [] : `${check.type === "metric" ? check.series : check.query} never had a sample. Check its name and labels.`,
     );
-    return [...unstarted, ...absent, ...this.#unreadable.values(), ...this.#slowPatterns.values(), ...mismatched, ...empty, ...silent];
+    return [
+      ...reasonsOf("check-unusable", [...unstarted, ...absent, ...this.#unreadable.values(), ...mismatched, ...empty, ...silent]),
+      ...reasonsOf("slow-pattern", [...this.#slowPatterns.values()]),
+    ];
   }
 
   /** Of the checks that ask for an empty list and never saw another, as with a wrong selector, or that accepted an empty one or a weak match. */
@@ -151,7 +153,12 @@ export class Checks {
     const match = this.#slowPatterns.has(pattern) ? undefined : runWithin(matchMsMax, () => matchText(pattern, text));
     if (match === undefined) {
       const message = `the pattern ${pattern} took over ${matchMsMax / 1_000} s on ${quoted}. Remove nested repetitions from it.`;
-      throw new SlowPatternError(getOrInsert(this.#slowPatterns, pattern, () => coded("slow-pattern", message)));
+      throw new SlowPatternError(
+        coded(
+          "slow-pattern",
+          getOrInsert(this.#slowPatterns, pattern, () => message),
+        ),
+      );
     }
     if (match === "no") throw new Error(`${quoted} does not match ${pattern}`);
     if (match === "weak") this.#weakMatches.set(pattern, `the lines of ${quoted} that do not match ${pattern} (one line is enough)`);
@@ -179,7 +186,7 @@ export class Checks {
   async #fetchBody(request: HTTPRequest & Pick<Check, "namespace">, signal: AbortSignal, statuses?: readonly number[]): Promise<string> {
     const { status, body } = await this.ports.network.request(addressOfURL(request.url), request.namespace, request, signal);
     this.#hasResponded.set(addressOfURL(request.url), true);
-    this.statuses.check(`${methodOf(request)} ${request.url}`, status, statuses);
+    checkStatus(status, statuses);
     return body;
   }
 

@@ -23,7 +23,7 @@ it("gives each target its own peers, and names the one that it did not hit", asy
   log.add({ injections: reports } as never);
   await log.update();
   expect(log.records).toMatchObject([
-    { missedTargets: [b], detail: `${a} partitioned from ${b}, ${b} partitioned from ${a}; hit 5 packets; hit nothing on ${b}` },
+    { detail: `${a} partitioned from ${b}, ${b} partitioned from ${a}; hit 5 packets; hit nothing on ${b}` },
   ]);
 });
 

@@ -9,13 +9,11 @@ import {
   type FaultCaveats,
   faultDescriptors,
   formatHits,
-  scopeOf,
 } from "@lenj/faults";
 import { type ActiveFault, LabDownError } from "@lenj/lab";
 import { abridge, seconds } from "../judge/findings.js";
 import type { FaultRecord, ObservedFault, TimelineEntry } from "../record.js";
 import type { RunPorts } from "./ports.js";
-import type { FindSpared } from "./spared-stores.js";
 
 const idleShareMax = 0.75;
 const restartMsMax = 1_000;
@@ -41,7 +39,8 @@ export interface LoggedFault extends Omit<FaultRecord, "fromMs" | "untilMs" | "o
   isReleased?: true;
   causedExit?: string | undefined;
   latePeers?: string;
-  findSpared?: FindSpared | undefined;
+  /** The role that the file names, such as "store/leader". */
+  readonly role?: string;
   bypass?: string | undefined;
   miss?: string | undefined;
 }
@@ -125,7 +124,7 @@ export class FaultLog {
   }
 
   #recordOf(logged: LoggedFault): FaultRecord {
-    const { injections, isReleased, causedExit, bypass, findSpared, miss: given, ...planned } = logged;
+    const { injections, isReleased, causedExit, bypass, role, miss: given, ...planned } = logged;
     const reportOf = ({ id = "" }: Injection): ActiveFault | undefined => this.#reports.get(id);
     const damageOf = (one: Injection, damage = reportOf(one)?.damage ?? one.damage): FaultCaveats =>
       damage ? { damage: injections.length > 1 ? `${one.fault.target}: ${damage}` : damage } : {};
@@ -183,6 +182,7 @@ export class FaultLog {
     const missed = byTarget.flatMap(([target, some]) => (some.every(isMissed) ? target : []));
     const missedTargets = missed.length > 0 && missed.length < byTarget.length ? missed : undefined;
     const detail = [
+      ...(role ? [`chosen as ${role}`] : []),
       ...effects,
       ...(missedTargets ? [`hit nothing on ${abridge(missedTargets, 3).join(", ")}`] : []),
       ...(causedExit ? [causedExit] : []),
@@ -195,12 +195,7 @@ export class FaultLog {
     const excessMs = Math.max(...timed.map((one) => endOf(one) - startOf(one) - (reportOf(one)?.durationMs ?? Number.POSITIVE_INFINITY)));
     const overrunMs = excessMs > overrunMsMax ? excessMs : undefined;
     const span = { fromMs: Math.min(...injections.map(startOf)), untilMs: Math.max(...injections.map(endOf)) };
-    const volumes = injections.flatMap((one) => reportOf(one)?.cut?.volumes ?? []);
-    const stores = findSpared?.(volumes);
-    const podTargets = injections.map(({ fault }) => fault.target).filter((target) => scopeOf(target) === "pod");
-    const hitPods = podTargets.length > 0 ? podTargets : stores?.hitPods;
-    const doubts = defined({ ...stores, hitPods, earlyEnd, overrunMs, bypass: bypass ?? stores?.bypass, miss, missedTargets });
-    return { ...planned, ...span, observed, detail, ...doubts };
+    return { ...planned, ...span, observed, detail, ...defined({ earlyEnd, overrunMs, bypass, miss }) };
   }
 }
 

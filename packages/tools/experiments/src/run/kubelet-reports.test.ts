@@ -89,9 +89,3 @@ it.each([
   await reports.observe({ pods } as never);
   expect(reports.unconfirmed).toEqual(expected.map((pattern) => expect.stringMatching(pattern)));
 });
-
-it("says for how long it has watched the youngest new container", () => {
-  const pods = [podOf(), podOf({ containerID: "a", ageMs: 30_000 }), podOf({ containerID: "b", ageMs: 11_000 })];
-  const describe = (count: number) => reportsOf(() => []).describeYoungest({ pods: pods.slice(0, count) } as never);
-  expect([describe(1), describe(3)]).toEqual([[], [expect.stringContaining("app of pod shop/web was watched for 11 s")]]);
-});

@@ -4,6 +4,7 @@
 import { objectName } from "@lenj/client";
 import type { LabStatus } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
+import { containersOf } from "../journal/changes.js";
 import { seconds } from "../judge/findings.js";
 import { compileSeriesSelector } from "../metrics.js";
 import { isServing, stableMs, type WorkloadObjects } from "../workloads.js";
@@ -15,11 +16,6 @@ const probeKinds = [
   ["readinessProbe", "Readiness"],
   ["livenessProbe", "Liveness"],
 ] as const;
-
-const statusesOf = ({ status }: corev1.Pod): corev1.ContainerStatus[] => [
-  ...(status?.initContainerStatuses ?? []),
-  ...(status?.containerStatuses ?? []),
-];
 
 /** By then a probe that always fails has reached its threshold. */
 const verdictMsOf = ({ periodSeconds = 10, timeoutSeconds = 1, failureThreshold = 3 }: corev1.Probe): number =>
@@ -52,7 +48,7 @@ export class KubeletReports {
     this.#readySinceMs = new Map(before.pods.map((pod) => [pod.metadata?.uid, readySinceOf(pod)]));
     this.#earlier = new Set(
       before.pods
-        .flatMap(statusesOf)
+        .flatMap(containersOf)
         .flatMap(({ containerID, lastState }) => [containerID, lastState?.terminated?.containerID ?? containerID]),
     );
   }
@@ -85,26 +81,10 @@ export class KubeletReports {
     return { ...listed, pods: listed.pods.map((pod) => known.get(pod) ?? pod) };
   }
 
-  /** A container that started during the run may still exit, as when it gives up on a stale lock. */
-  describeYoungest({ pods }: WorkloadObjects): string[] {
-    const nowMs = this.ports.clock.wallMs();
-    const started = pods
-      .filter((pod) => isServing(pod) && this.#nodes.has(pod.spec?.nodeName ?? ""))
-      .flatMap((pod) =>
-        statusesOf(pod)
-          .filter(({ containerID, state }) => state?.running !== undefined && !this.#earlier.has(containerID))
-          .map(({ name, state }) => ({ pod, name, ageMs: nowMs - Date.parse(String(state?.running?.startedAt)) })),
-      );
-    const [youngest] = started.sort((one, other) => one.ageMs - other.ageMs);
-    if (youngest === undefined || youngest.ageMs < stableMs) return [];
-    const { pod, name, ageMs } = youngest;
-    return [`later exits of new containers (container ${name} of pod ${objectName(pod)} was watched for ${Math.floor(ageMs / 1_000)} s)`];
-  }
-
   /** A pod in a loop of restarts or of readiness is Ready for a part of each round, whatever its exit codes. */
   #findRelapses(pod: corev1.Pod): string[] {
     const nowMs = this.ports.clock.wallMs();
-    const exits = statusesOf(pod).flatMap(({ name, state, lastState }) => {
+    const exits = containersOf(pod).flatMap(({ name, state, lastState }) => {
       const { containerID, startedAt, finishedAt } = lastState?.terminated ?? {};
       const [fromMs = 0, untilMs = 0, restartedMs = 0] = [startedAt, finishedAt, state?.running?.startedAt].map((time) =>
         Date.parse(String(time)),
@@ -124,7 +104,7 @@ export class KubeletReports {
     const { uid, namespace, name: podName } = pod.metadata ?? {};
     const nowMs = this.ports.clock.wallMs();
     const found: string[] = [];
-    for (const { name, containerID, state } of statusesOf(pod).filter(({ state }) => state?.running !== undefined)) {
+    for (const { name, containerID, state } of containersOf(pod).filter(({ state }) => state?.running !== undefined)) {
       const what = `container ${name} of pod ${namespace}/${podName}`;
       const startedMs = Date.parse(String(state?.running?.startedAt));
       if (!this.#earlier.has(containerID) && nowMs - startedMs < stableMs)

@@ -27,25 +27,7 @@ it.each([
   expect(finish()).toEqual({
     targets: "",
     peers: expected,
-    replacements: /replacement|overlap/.test(what) ? "b" : "",
-    isIncomplete: false,
   });
-});
-
-it.each([
-  ["NOT_FOUND", false],
-  ["FAILED_PRECONDITION", true],
-])("after selections that fail with %s, the result is incomplete: %s", async (code, isIncomplete) => {
-  const clock = new ManualClock();
-  const finish = watchLatePods({ peers: { selector: "x" } }, [], [], {
-    lab: { selectPods: () => Promise.reject({ code }) },
-    clock,
-  } as never);
-  for (let second = 0; second < 5; second++) {
-    await new Promise((resolve) => setImmediate(resolve));
-    clock.advance(1_000);
-  }
-  expect(finish()).toMatchObject({ isIncomplete });
 });
 
 it("finds the late targets and peers of a Chaos Mesh resource", async () => {

@@ -11,7 +11,7 @@ import type { RunPorts } from "./ports.js";
 import { repeat, withDeadline } from "./waiting.js";
 
 const pollMs = 1_000;
-const unseenMsMax = 3 * pollMs;
+const listTimeoutMs = 3 * pollMs;
 
 type Ports = Pick<RunPorts, "lab" | "client" | "clock">;
 /** The running pods that match now, as targets. Undefined if the API does not respond. */
@@ -26,27 +26,19 @@ function listerOf(selection: PodSelection | undefined, pick: string, { lab }: Po
 function chaosListerOf(selection: Chaos["peers"], namespace: string, { client, clock }: Ports): Lister | undefined {
   if (selection?.mode !== "all" && !(selection?.mode === "fixed-percent" && selection.value === "100")) return undefined;
   return () =>
-    withDeadline(clock, unseenMsMax, (signal) => listMatchingPods(selection, namespace, { client, signal })).then(
+    withDeadline(clock, listTimeoutMs, (signal) => listMatchingPods(selection, namespace, { client, signal })).then(
       (pods) => pods.flatMap((pod) => (pod.status?.phase === "Running" && !pod.metadata.deletionTimestamp ? `pod/${objectName(pod)}` : [])),
       () => undefined,
     );
 }
 
-interface LatePods {
-  readonly missed: string;
-  readonly followed: string;
-  readonly isIncomplete: boolean;
-}
-
 /** Returns a function that ends the watch, with the pods that `list` has gained beyond those that are `known`. */
-function watchSelection(list: Lister, known: ReadonlySet<string>, ids: readonly string[], { lab, clock }: Ports): () => LatePods {
+function watchSelection(list: Lister, known: ReadonlySet<string>, ids: readonly string[], { lab, clock }: Ports): () => string {
   const [missed, followed] = [new Set<string>(), new Set<string>()];
   let previous: readonly string[] = [];
-  let [seenMs, unseenMs] = [clock.monotonicMs(), 0];
   const poll = singleFlight(async () => {
     const fresh = (await list())?.filter((pod) => !known.has(pod) && !followed.has(pod));
     if (fresh === undefined) return;
-    [seenMs, unseenMs] = [clock.monotonicMs(), Math.max(unseenMs, clock.monotonicMs() - seenMs)];
     const reports = fresh.length > 0 && ids.length > 0 ? await lab.faults({ ids, includeEnded: true }).catch(() => []) : [];
     // The lab hands a deleted peer's part to its replacement, within about one interval.
     for (const pod of fresh)
@@ -56,22 +48,16 @@ function watchSelection(list: Lister, known: ReadonlySet<string>, ids: readonly 
   });
   void poll();
   const timer = repeat(clock, pollMs, poll);
-  const describe = (pods: readonly string[]): string => abridge(pods, 3).join(", ");
   return () => {
     timer.cancel();
-    return {
-      missed: describe([...missed]),
-      followed: describe([...followed].filter((pod) => !missed.has(pod))),
-      isIncomplete: Math.max(unseenMs, clock.monotonicMs() - seenMs) > unseenMsMax,
-    };
+    return abridge([...missed], 3).join(", ");
   };
 }
 
 /** Its result ends the watch, and names those of the `skipped` pods that have run meanwhile. */
 export function watchSkippedPods(selection: PodSelection, skipped: readonly string[], ports: Ports): () => string {
   const list = listerOf({ ...selection, where: [], namedBy: [] }, "all", ports);
-  const finish = watchSelection(async () => (await list?.())?.filter((pod) => skipped.includes(pod)), new Set(), [], ports);
-  return () => finish().missed;
+  return watchSelection(async () => (await list?.())?.filter((pod) => skipped.includes(pod)), new Set(), [], ports);
 }
 
 /** Call it when `faults` have been injected, and its result when they end. */
@@ -80,19 +66,11 @@ export function watchLatePods(
   faults: readonly Fault[],
   ids: readonly string[],
   ports: Ports,
-): () => { targets: string; peers: string; replacements: string; isIncomplete: boolean } {
+): () => { targets: string; peers: string } {
   const known = new Set(faults.flatMap((fault) => [fault.target, ...(("from" in fault && fault.from?.split(",")) || [])]));
   const listers = chaos
     ? [chaos.selection, chaos.peers].map((one) => chaosListerOf(one, chaos.namespace, ports))
     : [listerOf(pods, "one", ports), listerOf(peers, "all", ports)];
   const [ofTargets, ofPeers] = listers.map((list, at) => list && watchSelection(list, known, at === 0 ? [] : ids, ports));
-  return () => {
-    const found = [ofTargets?.(), ofPeers?.()];
-    return {
-      targets: found[0]?.missed ?? "",
-      peers: found[1]?.missed ?? "",
-      replacements: found[1]?.followed ?? "",
-      isIncomplete: found.some((one) => one?.isIncomplete),
-    };
-  };
+  return () => ({ targets: ofTargets?.() ?? "", peers: ofPeers?.() ?? "" });
 }

@@ -2,45 +2,35 @@
 //
 // Owns:  the run's clock, the samplers and the writers. `signal` kills the clients.
 
-import { type Clock, getOrInsert, plural } from "@lenj/base";
+import { type Clock, getOrInsert } from "@lenj/base";
 import { resources } from "@lenj/client";
 import type { LabSession } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Bounds, Experiment, Probe, WriteLoad } from "../experiment.js";
-import { seconds } from "../judge/findings.js";
-import {
-  asIfPassed,
-  calmMs,
-  countRareFailures,
-  findRelapse,
-  hasSettled,
-  heldUntilMs,
-  isFailure,
-  successesMin,
-  wasSound,
-} from "../judge/outages.js";
-import { denseMsMax, isBeyondBounds } from "../judge/series.js";
+import { BlindTime } from "../judge/blind-time.js";
+import { casesOf, endOf, isFailure } from "../judge/calls.js";
+import { calmMs } from "../judge/outages.js";
+import { JudgedSeries } from "../judge/series.js";
 import { type Problem, unhealthy } from "../problems.js";
+import { reasonsOf } from "../reasons.js";
 import type { ExperimentRecord, Progress, RequestRecord, Series } from "../record.js";
 import { describeGaps } from "../stores/store.js";
+import { awaitBaseline, type BaselineOptions } from "./baseline.js";
+import { BlindWatch } from "./blind-watch.js";
 import { type Checks, SlowPatternError } from "./checks.js";
 import { isStartFailure, UnobservedError } from "./pod-checks.js";
 import type { RunningClient } from "./ports.js";
-import { isSilent, stalledKinds, startMsMax } from "./recovery.js";
+import { isSilent, stalledKinds } from "./recovery.js";
 import { nameOfLoad, openRequestsMax, prepareRequests } from "./request-load.js";
 import { isSafe } from "./requests.js";
-import { Sampler, type SamplerOptions } from "./sampler.js";
+import { denseMsMax, Sampler, type SamplerOptions, successesMin } from "./sampler.js";
 import { undoWithSession } from "./session-changes.js";
-import { StallWatch } from "./stall-watch.js";
-import { type OnWait, PermanentError, retry, withTimeout } from "./waiting.js";
+import { type OnWait, PermanentError, retry } from "./waiting.js";
 import { Writers } from "./write-load.js";
 
 const openCommandsMax = 20;
 /** How long a kind or a command that a probe needs may be missing after the setup. */
 const installMsMax = 10_000;
-/** From this rate of all requests and checks on, the run measures how much it delays them itself. Below it, only whether its relay responds. */
-const heavyPerSecondMin = 100;
-const [controlEveryMs, lightControlEveryMs, controlTimeoutMs] = [100, 500, 1_000];
 
 export interface LoadOptions {
   readonly experiment: Experiment;
@@ -52,8 +42,8 @@ export interface LoadOptions {
   readonly signal: AbortSignal;
 }
 
-type Measured = Pick<ExperimentRecord, "history" | "controls" | "stalls"> &
-  Required<Pick<ExperimentRecord, "requests" | "probes" | "probesBefore" | "probesAfter" | "clients" | "deviations" | "logs">>;
+type Measured = Pick<ExperimentRecord, "history" | "blind"> &
+  Required<Pick<ExperimentRecord, "requests" | "probes" | "probesBefore" | "probesAfter" | "clients" | "doubts" | "logs" | "stoppedMs">>;
 
 export class Load {
   readonly #requests: Sampler[] = [];
@@ -64,12 +54,10 @@ export class Load {
   readonly #checksAfter = new Map<string, RequestRecord[]>();
   readonly #clients: RunningClient[] = [];
   #writers: Writers | undefined;
-  #controls: Sampler | undefined;
-  #stalls: StallWatch | undefined;
-  /** The series that must stop failing after the run, and how many of their calls have failed since. */
-  #watched: readonly Series[] = [];
+  #blind: BlindWatch | undefined;
   /** Whether the latest observation found the load healthy. */
   #wasHealthy = false;
+  /** By series: how many of its calls have failed since the end. */
   readonly #lateFailures = new Map<string, number>();
   readonly #clock: Clock;
   #startMs: number;
@@ -108,7 +96,7 @@ export class Load {
     for (const check of all) if (check !== undefined) await this.options.checks.prepare(check);
   }
 
-  /** Waits for the steady state. Throws Error if it is not reached. */
+  /** Waits until each load, probe and client has succeeded. Throws NoBaselineError or Error. */
   async prepare(): Promise<void> {
     const { experiment, checks, signal } = this.options;
     // Otherwise the kind may be installed during the run, by a step or an operator that it starts.
@@ -117,30 +105,34 @@ export class Load {
         await retry(this.#clock, installMsMax, signal, () => checks.requireKind(check)).catch((cause: Error) => {
           throw new Error(`Probe ${name} cannot run: ${cause.message}`, { cause });
         });
-    for (const probe of this.#probesOf("before")) await this.#awaitProbe(probe);
+    const baseline = { clock: this.#clock, withinMs: experiment.readyWithinMs, signal, onWait: this.options.onWait };
+    for (const probe of this.#probesOf("before")) await this.#awaitProbe(probe, baseline);
     for (const load of experiment.requests)
-      this.#requests.push(
-        this.#createSampler(await prepareRequests(load, nameOfLoad(load, experiment.requests), checks, signal, this.options.onWait)),
-      );
+      this.#requests.push(this.#createSampler(await prepareRequests(load, nameOfLoad(load, experiment.requests), checks, baseline)));
     if (experiment.writes !== undefined) await this.#prepareWriters(experiment.writes);
-    for (const load of experiment.clients) this.#clients.push(await checks.ports.startClient(load, signal, this.options.onWait));
+    for (const load of experiment.clients) this.#clients.push(await checks.ports.startClient(load, baseline));
   }
 
   start(): void {
     this.#startMs = this.#clock.monotonicMs();
     this.#writers?.start();
-    const samplers = [...this.#requests, ...this.#probes];
-    for (const sampler of samplers) sampler.start();
-    const { checks, signal } = this.options;
-    const ping = checks.ports.network.pingRelay?.bind(checks.ports.network);
+    for (const sampler of [...this.#requests, ...this.#probes]) sampler.start();
+    const { ports } = this.options.checks;
     // A simulation has neither a relay nor stalls.
-    if (ping === undefined) return;
-    this.#stalls = new StallWatch(this.#clock, this.nowMs);
-    const isHeavy = samplers.reduce((sum, { options }) => sum + 1_000 / options.everyMs, 0) >= heavyPerSecondMin;
-    const [name, everyMs] = isHeavy ? ["controls", controlEveryMs] : ["lightControls", lightControlEveryMs];
-    const attempt = (): Promise<void> => withTimeout(this.#clock, controlTimeoutMs, signal, ping);
-    this.#controls = this.#createSampler({ name, everyMs, openMax: openRequestsMax, attempt });
-    this.#controls.start();
+    if (ports.network.pingRelay !== undefined) this.#blind = new BlindWatch(ports, this.nowMs);
+  }
+
+  get blind(): BlindTime {
+    return new BlindTime(this.#blind?.spans);
+  }
+
+  /** Says what has worked before the load began, and is in an outage now. */
+  findOpenOutage(): string | undefined {
+    const checked = this.#probes.filter(({ options }) => this.#probesOf("before").some(({ name }) => name === options.name));
+    return this.#observeSeries(checked).flatMap(({ name, calls }) => {
+      const failure = calls.findLast((call) => isFailure(call) && call.atMs >= 0 && endOf(call) > this.nowMs() - calmMs);
+      return failure === undefined ? [] : `Some ${name} failed just before the first fault or step: ${failure.error}`;
+    })[0];
   }
 
   /** The calls that have ended so far. */
@@ -155,16 +147,16 @@ export class Load {
   /** Names a load or probe whose bounds can no longer be met, even if all succeeds until `endMs`. */
   findBreach(endMs: number): string | undefined {
     const { expect } = this.options.experiment;
-    const isBeyond = ({ calls, options }: Sampler, bounds: Bounds = {}): boolean =>
-      isBeyondBounds(asIfPassed(calls), bounds, Math.ceil((endMs + calmMs) / options.everyMs) + 1);
+    const isBeyond = (sampler: Sampler, bounds: Bounds = {}): boolean =>
+      this.#judge(sampler).isBeyond(bounds, Math.ceil((endMs + calmMs) / sampler.options.everyMs) + 1);
     for (const one of this.#requests) if (isBeyond(one, expect)) return `requests to ${one.options.name}`;
     for (const one of this.#probes) if (isBeyond(one, expect.named?.[`probe ${one.options.name}`])) return `probe ${one.options.name}`;
-    const gapMs = this.nowMs() - (this.#writers?.acknowledgedMs ?? 0);
+    const gapMs = this.blind.clearMs(this.#writers?.acknowledgedMs ?? 0, this.nowMs());
     return gapMs > (expect.writeGapMsMax ?? Number.POSITIVE_INFINITY) ? "API writes" : undefined;
   }
 
-  /** What has not recovered since `endedMs`. A load that never succeeded is left to the judge. `disturbedMs` is when the first fault began. */
-  async observeProblems(endedMs: number, disturbedMs: number, isClusterHealthy: boolean): Promise<Problem[]> {
+  /** What has not recovered since `endedMs`. A probe that never passed is left to the judge. */
+  async observeProblems(endedMs: number, isClusterHealthy: boolean): Promise<Problem[]> {
     const { signal } = this.options;
     const isStalled = (succeededMs: number | undefined): boolean => succeededMs !== undefined && succeededMs < endedMs;
     await this.#catchUp(endedMs);
@@ -181,19 +173,12 @@ export class Load {
       ...stalledProbes.filter((probe) => !isUnreachable(probe)).map(({ options }) => `check of probe ${options.name}`),
     ];
     const recovering = this.#probes.filter(({ options }) => this.#mustRecover(options.name));
-    this.#watched = [
-      ...this.#requests.map((sampler) => ({ ...sampler.observe(), name: `requests to ${sampler.options.name}` })),
-      ...recovering.map((sampler) => ({ ...sampler.observe(), name: `checks of probe ${sampler.options.name}` })),
-      ...clients.flatMap(({ name, kinds }) => kinds.map((kind) => ({ ...kind, name: `${kind.name} operations of client ${name}` }))),
-    ]
-      .map((series) => ({ ...series, calls: asIfPassed(series.calls) }))
-      .filter(({ calls }) => wasSound(calls, disturbedMs));
-    const intermittent = this.#watched.flatMap(({ name, calls }): Problem[] => {
+    // Each failure since the last observation begins the calm anew, even one that the host may have caused.
+    const intermittent = this.#observeSeries(recovering, new BlindTime()).flatMap(({ name, calls }): Problem[] => {
       const late = calls.filter(({ atMs }) => atMs >= endedMs);
       const [failed, before] = [late.filter(isFailure).length, this.#lateFailures.get(name) ?? 0];
       this.#lateFailures.set(name, failed);
-      const isUnstable = failed > before && failed < late.length && countRareFailures(late) === 0;
-      return isUnstable ? [{ code: "intermittent", name, failed, calls: late.length }] : [];
+      return failed > before && failed < late.length ? [{ code: "intermittent", name, failed, calls: late.length }] : [];
     });
     const problems = [
       ...(isStalled(this.#writers?.acknowledgedMs) ? [unhealthy("no write has been acknowledged since the end")] : []),
@@ -206,7 +191,7 @@ export class Load {
     const isLast = this.nowMs() + denseMsMax > endedMs + this.options.experiment.expect.healedWithinMs;
     if (isLast || (isClusterHealthy && problems.length === 0)) problems.push(...(await this.#checkAfter(endedMs)));
     const confirm = async (sampler: Sampler): Promise<Problem[]> => {
-      const failure = wasSound(sampler.observe().calls, disturbedMs) ? await sampler.findFailure(signal) : undefined;
+      const failure = await sampler.findFailure(signal);
       return failure === undefined
         ? []
         : [unhealthy(`${this.#requests.includes(sampler) ? "requests to" : "probe"} ${sampler.options.name}: ${failure}`)];
@@ -217,21 +202,22 @@ export class Load {
     return problems;
   }
 
-  /** Whether the successes that `observeProblems` last saw are more than chance. */
-  hasSettled(calmSinceMs: number): boolean {
-    const isFlapping = (calls: readonly RequestRecord[]): boolean =>
-      calls.findIndex((call) => !isFailure(call)) < calls.findLastIndex(isFailure) && calls.slice(-successesMin).some(isFailure);
-    return (
-      this.#watched.every(({ calls }) => hasSettled(calls) && findRelapse(calls, calmSinceMs)?.isOutlasted !== false) &&
-      ![...this.#checksAfter.values()].some(isFlapping)
-    );
+  /** Whether the latest successes of the clients and of the phase `after` are more than chance. */
+  hasSettled(): boolean {
+    const kinds = this.#clients.flatMap((client) => client.observe(this.#startMs).map(({ calls }) => calls));
+    const relapses = [...this.#checksAfter.values()].map((calls) => calls.slice(calls.findIndex((call) => !isFailure(call))));
+    return [...kinds, ...relapses].every((calls) => !calls.slice(-successesMin).some((call) => isFailure(call) && call.atMs >= 0));
   }
 
-  /** `healedMs`, or the later time until which the requests and checks that showed it had to wait for their answers. */
-  correctHealedMs(healedMs: number, endedMs: number, disturbedMs: number): number {
+  /** A call with a long timeout does not fail while its service is down, but waits. Returns until when such calls were held. */
+  findHeld(endedMs: number, healedMs: number): number[] {
     const samplers = [...this.#requests, ...this.#probes.filter(({ options }) => this.#mustRecover(options.name))];
-    const series = [...samplers.map((sampler) => sampler.observe().calls), ...this.#checksAfter.values()];
-    return Math.max(healedMs, ...series.map((calls) => heldUntilMs(calls, { fromMs: endedMs, untilMs: healedMs + calmMs }, disturbedMs)));
+    return [...samplers.map((sampler) => sampler.observe().calls), ...this.#checksAfter.values()].flatMap((calls) => {
+      const served = calls.filter((call) => !isFailure(call));
+      const usualMs = served.reduce((least, { tookMs }) => Math.min(least, tookMs), Number.POSITIVE_INFINITY);
+      const held = served.filter(({ atMs, tookMs }) => atMs >= endedMs && atMs < healedMs + calmMs && tookMs > 1.5 * usualMs + calmMs);
+      return held.map((call) => endOf(call) - usualMs);
+    });
   }
 
   /** Whether a request or check that began in this time is still in flight. */
@@ -246,49 +232,13 @@ export class Load {
     return [...namesOf(this.#requests, "request to"), ...namesOf([...this.#probes, ...this.#lateProbes], "check of probe")];
   }
 
-  /** The probes that have failed, and whose recovery was not required or is not certain. The run does not wait for 30 commands. */
-  describeUnconfirmed(): string[] {
-    return this.options.experiment.probes.flatMap(({ name, check }) => {
-      const calls = this.#probes.find(({ options }) => options.name === name)?.calls;
-      const passes = (calls ?? this.#checksAfter.get(name) ?? []).map((call) => !isFailure(call));
-      const count = passes.length - 1 - passes.lastIndexOf(false);
-      if (calls === undefined && check.type === "http" && !isSafe(check) && count > 0 && count < successesMin)
-        return `whether every endpoint passes probe ${name} (it passed its last ${plural(count, "check")})`;
-      if (!passes.includes(false) || count >= successesMin) return [];
-      if (!this.#mustRecover(name))
-        return `recovery of probe ${name} (it has only the phase \`during\`)${count === 0 && !calls?.at(-1)?.isUnobserved ? ", which was still failing at the end" : ""}`;
-      const isOpen = check.type === "run" && count > 0;
-      return isOpen ? `whether probe ${name} still fails at times (it passed its last ${plural(count, "check")})` : [];
-    });
-  }
-
   /** After `finish`. */
   describeClientGaps(): string[] {
-    return this.#clients.flatMap((client) => (client.load.store ? describeGaps(client.load.name, client.log()) : []));
-  }
-
-  /** A sparse series that failed again after it had recovered may have met a rate limit. */
-  describeExtras(endedMs: number): string[] {
-    return [...this.#requests, ...this.#probes].flatMap(({ options, extras, calls }) => {
-      const late = calls.filter(({ atMs }) => atMs >= endedMs);
-      const hasRelapsed = late.slice(0, late.findLastIndex(isFailure) + 1).some((call) => !isFailure(call));
-      return extras > 1 && hasRelapsed
-        ? `whether ${extras} extra attempts of ${options.name} after the end, one a second, caused its failures`
-        : [];
-    });
-  }
-
-  /** The failures that `observeProblems` did not count against the recovery. */
-  describeLateFailures(endedMs: number, calmSinceMs: number): string[] {
-    return this.#watched.flatMap(({ name, calls }) => {
-      const relapse = Number.isFinite(calmSinceMs) && findRelapse(calls, calmSinceMs);
-      if (relapse) return `why ${name} failed at ${seconds(relapse.atMs)}, after successes since the last fault or step`;
-      const count = countRareFailures(calls.filter(({ atMs }) => atMs >= endedMs));
-      return count === 0 ? [] : [`why ${count} of the ${name} failed after ${successesMin} successes in a row since the end`];
-    });
+    return this.#clients.flatMap((client) => (client.load.store ? describeGaps(client.load.name, client.load.store, client.log()) : []));
   }
 
   async finish(isHealed: boolean): Promise<Measured> {
+    const stoppedMs = this.nowMs();
     const [history, requests, probes, clients] = await Promise.all([
       this.#writers?.finish(isHealed),
       Promise.all(this.#requests.map((sampler) => sampler.close())),
@@ -297,32 +247,43 @@ export class Load {
     ]);
     return {
       ...(history && { history }),
-      ...(this.#controls && { [this.#controls.options.name]: (await this.#controls.close()).calls }),
-      ...(this.#stalls && { stalls: this.#stalls.close() }),
+      ...(this.#blind && { blind: this.#blind.spans }),
+      stoppedMs,
       requests,
       probes,
       probesBefore: this.#probesOf("before").map(({ name }) => name),
       probesAfter: this.#probesOf("after").map(({ name }) => name),
       clients: clients.map(({ record }) => record),
-      deviations: [
-        ...clients.flatMap(({ failures }) => failures),
-        ...this.options.checks.describeBlindChecks(),
-        ...this.options.checks.statuses.describeNewRedirects(),
-      ],
+      doubts: [...clients.flatMap(({ failures }) => reasonsOf("client-failed", failures)), ...this.options.checks.describeBlindChecks()],
       logs: this.#clients.map((client) => ({ name: `client ${client.load.name}`, text: client.log() })),
     };
   }
 
   async close(): Promise<void> {
-    this.#stalls?.close();
-    await Promise.all([...this.#requests, ...this.#probes, this.#controls, this.#writers].map(async (one) => one?.close()));
+    this.#blind?.close();
+    await Promise.all([...this.#requests, ...this.#probes, this.#writers].map(async (one) => one?.close()));
   }
 
   #createSampler(options: SamplerOptions): Sampler {
     return new Sampler(options, { clock: this.#clock, nowMs: this.nowMs });
   }
 
-  async #awaitProbe({ name, check }: Probe): Promise<void> {
+  #judge(sampler: Sampler): JudgedSeries {
+    return new JudgedSeries(sampler.observe(), "", "", { blind: this.blind, countedUntilMs: this.nowMs(), stoppedMs: this.nowMs() });
+  }
+
+  /** The best case of the requests, of these probes, and of each kind of operation. */
+  #observeSeries(probes: readonly Sampler[], blind: BlindTime = this.blind): Series[] {
+    return [
+      ...this.#requests.map((sampler) => ({ ...sampler.observe(), name: `requests to ${sampler.options.name}` })),
+      ...probes.map((sampler) => ({ ...sampler.observe(), name: `checks of probe ${sampler.options.name}` })),
+      ...this.#clients.flatMap((client) =>
+        client.observe(this.#startMs).map((kind) => ({ ...kind, name: `${kind.name} operations of client ${client.load.name}` })),
+      ),
+    ].map((series) => ({ name: series.name, calls: casesOf(series, blind)[0] }));
+  }
+
+  async #awaitProbe({ name, check }: Probe, baseline: BaselineOptions): Promise<void> {
     const { checks, onWait, signal } = this.options;
     const sinceMs = this.nowMs();
     const attempt = (): Promise<void> =>
@@ -330,11 +291,10 @@ export class Load {
         const isMissing = cause instanceof UnobservedError && isStartFailure(cause) && this.nowMs() - sinceMs > installMsMax;
         throw isMissing || cause instanceof SlowPatternError ? new PermanentError(cause.message, { cause }) : cause;
       });
-    await retry(this.#clock, startMsMax, signal, attempt, (reason, cause) => onWait(`probe ${name} fails: ${reason}`, cause)).catch(
-      (cause: Error) => {
-        throw new Error(`Probe ${name} fails before any fault: ${cause.message}`, { cause });
-      },
-    );
+    await awaitBaseline(attempt, (reason) => `Probe ${name} fails before any fault: ${reason}`, {
+      ...baseline,
+      onWait: (reason, cause) => onWait(`probe ${name} fails: ${reason}`, cause),
+    });
   }
 
   /** The failures of the probes with the phase `after`. */
@@ -360,12 +320,13 @@ export class Load {
   }
 
   /** An outage that has not ended would be measured too short, unless it is already too long. */
-  #mayStillRecover({ options, calls }: Sampler): boolean {
+  #mayStillRecover(sampler: Sampler): boolean {
+    const { options } = sampler;
     const recoveryMsMax = this.#recoveryOf(options.name);
     // The phase `after` reports its own failure.
     if (recoveryMsMax === undefined)
       return this.#mustRecover(options.name) && !this.#probesOf("after").some(({ name }) => name === options.name);
-    return !isBeyondBounds(calls, { recoveryMsMax }, 0);
+    return !this.#judge(sampler).isBeyond({ recoveryMsMax }, 0);
   }
 
   /** What had to pass before the faults must pass again. */

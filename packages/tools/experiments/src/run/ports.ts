@@ -4,8 +4,8 @@ import type { ApiClient, ServedResource } from "@lenj/client";
 import type { LabClient } from "@lenj/lab";
 import type { Check, ClientLoad, Command } from "../experiment.js";
 import type { ClientRecord, Series } from "../record.js";
+import type { BaselineOptions } from "./baseline.js";
 import type { HTTPRequest, HTTPResponse } from "./requests.js";
-import type { OnWait } from "./waiting.js";
 
 export class CommandError extends Error {
   /** `end` is the exit code, or why there is none. */
@@ -23,8 +23,8 @@ export interface RunPorts {
   readonly clock: Clock;
   /** What no run here can check. */
   readonly limits: readonly string[];
-  /** The CPU time of the host so far, in any unit. */
-  readonly readCPUTimes?: () => { readonly idle: number; readonly total: number };
+  /** How many other tasks of the host run or wait for a CPU now, for each CPU. */
+  readonly readRunQueue?: () => number;
   /** Stops synchronous work that takes too long, and then returns undefined. Absent in a browser. */
   readonly runWithin?: (<T>(timeoutMs: number, work: () => T) => T | undefined) | undefined;
   /** The run closes it. */
@@ -32,6 +32,8 @@ export interface RunPorts {
   discover(): Promise<readonly ServedResource[]>;
   /** The body of a GET request to the API server. */
   readonly readPath: (path: string, signal: AbortSignal) => Promise<string>;
+  /** The same as it arrives. Absent where containers are not real, and so write no logs. */
+  readonly streamPath?: ((path: string, signal: AbortSignal) => Promise<AsyncIterable<string>>) | undefined;
   /** These two return standard output, and reject with a CommandError that has the end of standard error. */
   kubectl(args: readonly string[], signal: AbortSignal): Promise<string>;
   run(command: Command & { readonly namespace: string }, signal: AbortSignal): Promise<string>;
@@ -39,8 +41,8 @@ export interface RunPorts {
   filenameOf(file: string): string;
   /** For a cluster that ends with the run: applies files to the default namespace without kubectl, and returns their objects' UIDs. */
   readonly applyDirectly?: ((files: readonly string[]) => Promise<ReadonlySet<string>>) | undefined;
-  /** Resolves after the client's first successful operation. The client is killed when `signal` aborts. */
-  startClient(load: ClientLoad, signal: AbortSignal, onWait?: OnWait): Promise<RunningClient>;
+  /** Resolves when each kind of operation that the client has tried has succeeded. The client is killed when `signal` aborts. */
+  startClient(load: ClientLoad, baseline: BaselineOptions): Promise<RunningClient>;
 }
 
 /** An address is HOST:PORT, as a pod in `namespace` would write it. */

@@ -1,7 +1,9 @@
 // Brings a run to its steady state: the namespace, the manifests, the setup, and the load's first successes.
 import type { Experiment } from "../experiment.js";
-import { heldBack, isHealthy, observeWorkloads, type Workload, type WorkloadObjects } from "../workloads.js";
+import { abridge, seconds } from "../judge/findings.js";
+import { observeWorkloads, type Workload, type WorkloadObjects } from "../workloads.js";
 import { Actions } from "./actions.js";
+import { NoBaselineError } from "./baseline.js";
 import { disturbsDNS, namespacesOf } from "./bypass.js";
 import { stickyServices } from "./caveats.js";
 import { Checks } from "./checks.js";
@@ -11,7 +13,7 @@ import { ensureNamespace } from "./manifests.js";
 import { Owners } from "./owners.js";
 import { describePolicies } from "./policies.js";
 import type { RunPorts } from "./ports.js";
-import { awaitWorkloads, isStarting, listWorkloads } from "./recovery.js";
+import { awaitWorkloads, describeStarting, listWorkloads } from "./recovery.js";
 import { needsVolatileVolumes } from "./resolve-faults.js";
 import { explainStartFailure } from "./start-failure.js";
 import { awaitEarlierPods } from "./terminating-pods.js";
@@ -33,11 +35,10 @@ export interface Prepared {
   readonly owners: Owners;
   /** Of all namespaces, as they were just before the load began. */
   readonly all: WorkloadObjects;
-  readonly workloadsNeverReady: readonly string[];
   readonly notChecked: readonly string[];
 }
 
-/** `own` gets each resource that the caller must close, also if this fails. */
+/** `own` gets each resource that the caller must close, also if this fails. Throws NoBaselineError, or Error for a failed set-up. */
 export async function prepareRun(
   { experiment, ports, seed, onWait, signal }: PrepareOptions,
   own: <T extends { close(): Promise<void> }>(resource: T) => T,
@@ -62,35 +63,35 @@ export async function prepareRun(
     throw new Error(`Cannot apply the experiment's manifests: ${text}`, { cause });
   });
   const load = own(new Load({ experiment, checks, session, seed, onWait: (text, cause) => onWait(checks.explain(text, cause)), signal }));
-  const [, late] = await Promise.all([load.prepareNetwork(), awaitWorkloads(ports, ({ uid }) => applied.has(uid), signal, onWait)]);
+  const baseline = { clock: ports.clock, withinMs: experiment.readyWithinMs, signal, onWait };
+  const [, late] = await Promise.all([load.prepareNetwork(), awaitWorkloads(ports, ({ uid }) => applied.has(uid), baseline)]);
   for (const action of experiment.setup)
     await actions.perform(action, signal, onWait).catch((cause: Error) => {
       throw new Error(`The setup step "${action.name}" failed: ${cause.message}`, { cause });
     });
-  // An operator or a setup step may have created or changed some. Those that have had their time are not waited for again.
+  // An operator or a setup step may have created or changed some.
   const isOwn = ({ uid, name, generation }: Workload): boolean =>
-    applied.has(uid)
-      ? !late.includes(name)
-      : (!earlier.has(uid) || earlier.get(uid) !== generation) &&
-        name.includes(experiment.namespace === undefined ? "" : ` ${experiment.namespace}/`);
-  const createsObjects = experiment.manifests.length + experiment.setup.length > 0;
-  const unready = new Set([...late, ...(createsObjects ? await awaitWorkloads(ports, isOwn, signal, onWait) : [])]);
-  const lingering = await awaitPods();
-  checks.obstacle = await describePolicies(experiment, ports);
-  await load.prepare().catch(async (cause: Error) => {
+    applied.has(uid) ||
+    ((!earlier.has(uid) || earlier.get(uid) !== generation) &&
+      name.includes(experiment.namespace === undefined ? "" : ` ${experiment.namespace}/`));
+  const awaitBaseline = async (): Promise<string[]> => {
+    const hasWaited = late.length > 0 && experiment.setup.length === 0;
+    const createsObjects = experiment.manifests.length + experiment.setup.length > 0;
+    const unready = hasWaited ? late : createsObjects ? await awaitWorkloads(ports, isOwn, baseline) : [];
+    if (unready.length > 0)
+      throw new NoBaselineError(`After ${seconds(baseline.withinMs)}, ${abridge(unready.map(describeStarting)).join("; ")}`);
+    const lingering = await awaitPods();
+    checks.obstacle = await describePolicies(experiment, ports);
+    await load.prepare();
+    return lingering;
+  };
+  const lingering = await awaitBaseline().catch(async (cause: Error) => {
     const details = signal.aborted ? "" : await explainStartFailure(where.namespace, sinceWallMs, ports).catch(() => "");
-    throw new Error(checks.explain(cause.message, cause) + details, { cause });
+    throw new (cause instanceof NoBaselineError ? NoBaselineError : Error)(checks.explain(cause.message, cause) + details, { cause });
   });
   const sticky = await stickyServices(experiment, ports);
   const all = await listWorkloads(ports);
   const owners = new Owners(experiment, ports);
   await owners.start(observeWorkloads(all));
-  const workloadsNeverReady = observeWorkloads(all)
-    .filter((workload) => unready.has(workload.name) && isStarting(workload))
-    .map((workload) => (workload.isRollingOut && isHealthy(workload) ? `the new revision of ${workload.name}` : workload.name));
-  // A step or fault may be meant to release it.
-  const held = observeWorkloads(all)
-    .filter((workload) => workload.unusedTemplate !== undefined && isOwn(workload) && !isStarting(workload))
-    .map(({ name }) => `the newest revision of ${name} at the start (${heldBack})`);
-  return { checks, actions, load, jobs, owners, workloadsNeverReady, notChecked: [...lingering, ...sticky, ...held], all };
+  return { checks, actions, load, jobs, owners, notChecked: [...lingering, ...sticky], all };
 }

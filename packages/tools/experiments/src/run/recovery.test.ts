@@ -28,11 +28,15 @@ async function recover(ending: () => Promise<void>) {
 }
 
 it("does not take an endpoint that hangs for recovered, although its first timeout comes late", async () => {
-  expect(await recover(() => Promise.reject(new Error("timeout")))).toEqual({ healedMs: undefined, problems: [unhealthy("timeout")] });
+  expect(await recover(() => Promise.reject(new Error("timeout")))).toEqual({
+    healedMs: undefined,
+    problems: [unhealthy("timeout")],
+    unhealthyMs: [10_250],
+  });
 });
 
 it("does not count the wait for slow responses as time to recover", async () => {
-  expect(await recover(async () => {})).toEqual({ healedMs: 0, problems: [] });
+  expect(await recover(async () => {})).toEqual({ healedMs: 0, problems: [], unhealthyMs: [] });
 });
 
 it.each([8_100, 40_100, 59_600])("asks less often in a long wait, yet dates a recovery at %d ms within 5%% and in time", async (trueMs) => {

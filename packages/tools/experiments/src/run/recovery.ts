@@ -2,21 +2,25 @@
 
 import { type Clock, delay } from "@lenj/base";
 import { type KubeObject, resources, type TypedResource } from "@lenj/client";
-import { calmMs, isFailure } from "../judge/outages.js";
-import { type Problem, unhealthy } from "../problems.js";
+import { isFailure } from "../judge/calls.js";
+import { calmMs } from "../judge/outages.js";
+import { isUndecided, type Problem, unhealthy } from "../problems.js";
 import type { RequestRecord } from "../record.js";
 import { isHealthy, observeWorkloads, type Workload, type WorkloadObjects } from "../workloads.js";
+import type { BaselineOptions } from "./baseline.js";
 import type { ClientCalls, RunPorts } from "./ports.js";
 import { pollMs, retry, withDeadline } from "./waiting.js";
 
-/** How long everything must stay healthy after failures that alternated with successes, or after a crash. */
+/** How long everything must stay healthy at most, while its successes could be chance, or after a crash. */
 const settleMsMax = 20_000;
+/** How much blind time a run makes up for before it gives up. */
+const extensionMsMax = 30_000;
 const calmPollMs = 1_000;
 /** The share by which a long recovery may be overestimated. */
 const healedErrorMax = 0.05;
 /** How long a client gets to try again a kind of operation whose last attempt failed. */
 const retryMsMax = 10_000;
-/** How long workloads, probes and clients may take to become ready before a run. */
+/** How long a run waits for what an earlier one has left. */
 export const startMsMax = 120_000;
 export const listTimeoutMs = 10_000;
 
@@ -44,10 +48,10 @@ export async function listWorkloads({ client, clock }: RunPorts, namespace?: str
 }
 
 /** Whether the newest revision of a workload has not run yet. A DaemonSet that matches no node has nothing to run. */
-export const isStarting = (workload: Workload): boolean =>
+const isStarting = (workload: Workload): boolean =>
   !isHealthy(workload) || workload.isRollingOut === true || (workload.name.startsWith("daemonset ") && workload.desired === 0);
 
-function describeStarting({ name, ready, desired, pods = [], isRollingOut, refusal }: Workload): string {
+export function describeStarting({ name, ready, desired, pods = [], isRollingOut, refusal }: Workload): string {
   const reasons = pods.flatMap(({ status }) => [
     ...(status?.conditions ?? []).flatMap(({ type, reason }) => (type === "PodScheduled" && reason ? [reason] : [])),
     ...[...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])].flatMap(
@@ -68,20 +72,19 @@ export async function describeRollout(ports: RunPorts, namespace: string, refere
   return named.map((workload) => `: ${describeStarting(workload)}`).join("");
 }
 
-/** Waits until the selected workloads are healthy or have had their time. Returns the names of those that are not. */
+/** Waits until the selected workloads are healthy or have had their time. Returns those that are not. */
 export async function awaitWorkloads(
   ports: RunPorts,
   isOwn: (workload: Workload) => boolean,
-  signal: AbortSignal,
-  onWait: (reason: string) => void,
-): Promise<string[]> {
+  { withinMs, signal, onWait }: BaselineOptions,
+): Promise<Workload[]> {
   let starting: Workload[] = [];
   const check = async (): Promise<void> => {
     starting = observeWorkloads(await listWorkloads(ports)).filter((workload) => isOwn(workload) && isStarting(workload));
     if (starting.length > 0) throw new Error(starting.map(describeStarting).join("; "));
   };
-  await retry(ports.clock, startMsMax, signal, check, onWait).catch(() => signal.throwIfAborted());
-  return starting.map(({ name }) => name);
+  await retry(ports.clock, withinMs, signal, check, onWait).catch(() => signal.throwIfAborted());
+  return starting;
 }
 
 /** Whether a client has had no operation in flight since `endedMs`. */
@@ -113,14 +116,19 @@ export interface RecoveryOptions {
   readonly isWaiting?: (fromMs: number, untilMs: number) => boolean;
   readonly clock: Clock;
   readonly deadlineMs: number;
+  /** Whether problems that are seen now are too late even in the best case. Blind time postpones the deadline. */
+  readonly isTooLate?: () => boolean;
   readonly nowMs: () => number;
   readonly signal: AbortSignal;
 }
 
 /** `healedMs` is when everything became healthy and stayed so; undefined if problems remain after the deadline. */
-export async function awaitRecovery(options: RecoveryOptions): Promise<{ healedMs: number | undefined; problems: Problem[] }> {
+export async function awaitRecovery(
+  options: RecoveryOptions,
+): Promise<{ healedMs: number | undefined; problems: Problem[]; unhealthyMs: number[] }> {
   const { observeProblems, clock, deadlineMs, nowMs, signal } = options;
   const sinceMs = nowMs();
+  const unhealthyMs: number[] = [];
   let healedMs: number | undefined;
   for (;;) {
     const atMs = nowMs();
@@ -129,8 +137,10 @@ export async function awaitRecovery(options: RecoveryOptions): Promise<{ healedM
     const problems = await observeProblems().catch((error: Error) => [unhealthy(`cannot check health: ${error.message}`)]);
     healedMs = problems.length > 0 ? undefined : (healedMs ?? atMs);
     const neededMs = options.hasSettled?.() === false ? settleMsMax : calmMs;
-    if (healedMs === undefined ? nowMs() > deadlineMs : atMs - healedMs >= neededMs && !wasWaiting && !isWaiting())
-      return { healedMs, problems };
+    if (!problems.every(isUndecided)) unhealthyMs.push(nowMs());
+    const isOverdue = nowMs() > deadlineMs && (options.isTooLate?.() !== false || nowMs() > deadlineMs + extensionMsMax);
+    if (healedMs === undefined ? isOverdue : atMs - healedMs >= neededMs && !wasWaiting && !isWaiting())
+      return { healedMs, problems, unhealthyMs };
     // Each round makes dozens of requests to the lab under test, and so takes CPU time from what is recovering.
     const patientMs = Math.min(calmPollMs, (atMs - sinceMs) * healedErrorMax, (deadlineMs - nowMs()) / 2);
     const pauseMs = healedMs === undefined ? patientMs : atMs - healedMs > calmMs ? calmPollMs : 0;

@@ -2,10 +2,11 @@
 import { resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { RequestLoad } from "../experiment.js";
+import { awaitBaseline, type BaselineOptions } from "./baseline.js";
 import type { Checks } from "./checks.js";
-import { startMsMax } from "./recovery.js";
+import { checkStatus } from "./requests.js";
 import type { SamplerOptions } from "./sampler.js";
-import { type OnWait, retry, withTimeout } from "./waiting.js";
+import { retry, withTimeout } from "./waiting.js";
 
 export const openRequestsMax = 500;
 const ownGroups = /(^|\.)(k8s\.io|lenj\.dev|chaos-mesh\.org)$/;
@@ -18,24 +19,21 @@ export function nameOfLoad(load: RequestLoad, all: readonly RequestLoad[]): stri
   return unique?.(load) ?? `${long(load)} (${all.indexOf(load) + 1})`;
 }
 
-/**
- * Waits until the Service responds, which an operator may still have to create. Throws Error.
- * A status of 500 or above that is not expected means that it is still starting.
- */
+/** Waits until a request succeeds. An operator may still have to create the Service. Throws Error. */
 export async function prepareRequests(
   load: RequestLoad,
   seriesName: string,
   checks: Checks,
-  signal: AbortSignal,
-  onWait: OnWait,
+  baseline: BaselineOptions,
 ): Promise<SamplerOptions> {
+  const { signal, withinMs, onWait } = baseline;
   const { client, clock, network } = checks.ports;
   const { namespace, service, statuses } = load;
   const name = `${namespace}/${service}`;
   const read = (): Promise<corev1.Service> => client.get<corev1.Service>(resources.services, { namespace, name: service });
   const { spec } = await read().catch(async () => {
     const mayHaveOperator = (await checks.ports.discover()).some(({ group }) => group.includes(".") && !ownGroups.test(group));
-    return await retry(clock, mayHaveOperator ? startMsMax : 0, signal, read, onWait);
+    return await retry(clock, mayHaveOperator ? withinMs : 0, signal, read, onWait);
   });
   const ports = (spec?.ports ?? []).map(({ port }) => port);
   if ((spec?.clusterIP || "None") === "None")
@@ -44,26 +42,21 @@ export async function prepareRequests(
   if (spec?.internalTrafficPolicy === "Local")
     throw new Error(`Service ${name} has internalTrafficPolicy Local, and the load comes from no node. Use a \`run\` probe in a pod.`);
   const address = `${service}:${load.port}`;
-  const request = (toleratedBelow: number): Promise<void> =>
+  const request = (): Promise<void> =>
     withTimeout(clock, load.timeoutMs, signal, async (own) => {
       const { status } = await network.request(address, namespace, { url: `http://${service}`, path: load.path }, own);
-      if (status >= toleratedBelow) checks.statuses.check(`Service ${seriesName}`, status, statuses);
+      checkStatus(status, statuses);
     });
   await network.prepare(address);
-  await retry(
-    clock,
-    startMsMax,
-    signal,
-    () => request(500),
-    (reason, cause) => onWait(`requests to ${name} fail: ${reason}`, cause),
-  ).catch((cause: Error) => {
-    throw new Error(`Service ${name} does not respond before any fault: ${cause.message}`, { cause });
+  await awaitBaseline(request, (reason) => `Requests to ${name} fail before any fault: ${reason}`, {
+    ...baseline,
+    onWait: (reason, cause) => onWait?.(`requests to ${name} fail: ${reason}`, cause),
   });
   return {
     name: seriesName,
     everyMs: 1_000 / load.perSecond,
     openMax: openRequestsMax,
     isBalanced: true,
-    attempt: () => request(0),
+    attempt: request,
   };
 }

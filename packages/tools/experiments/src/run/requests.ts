@@ -28,5 +28,13 @@ export const methodOf = ({ method, send }: HTTPRequest): string => method ?? (se
 /** It changes nothing, so it can be repeated (RFC 9110, 9.2.1). */
 export const isSafe = (request: HTTPRequest): boolean => /^(GET|HEAD|OPTIONS)$/i.test(methodOf(request));
 
-export const isExpectedStatus = (status: number, statuses?: readonly number[]): boolean =>
-  statuses?.includes(status) ?? (status >= 200 && status < 400);
+export class StatusError extends Error {
+  constructor(readonly status: number) {
+    super(`status ${status}`);
+  }
+}
+
+/** Throws unless the status is one of `statuses`, or by default one that a kubelet's probe accepts. */
+export function checkStatus(status: number, statuses?: readonly number[]): void {
+  if (!(statuses?.includes(status) ?? (status >= 200 && status < 400))) throw new StatusError(status);
+}

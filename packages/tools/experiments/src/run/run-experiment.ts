@@ -4,13 +4,15 @@
 // X1. No fault and no object outlives its session, and a session does not outlive this process.
 import { SeededRandom, type Timer } from "@lenj/base";
 import { allowListeners } from "@lenj/base/listeners";
-import { lastingProblems, problemsOf } from "@lenj/lab";
+import { type LabStatus, lastingProblems, problemsOf } from "@lenj/lab";
 import { checkTargets, readLabFacts, rehearseFaults } from "../check-targets.js";
 import type { Experiment } from "../experiment.js";
 import { type ExperimentFile, refuseProblems } from "../file/file-problems.js";
+import { Journal } from "../journal/journal.js";
+import { inNamespace, labEntries, readLastOutputs, watchLab } from "../journal/lab-entries.js";
 import { abridge, seconds } from "../judge/findings.js";
-import { firstDisturbanceMs } from "../judge/judge.js";
 import { type Problem, unhealthy } from "../problems.js";
+import { type Reason, reasonsOf } from "../reasons.js";
 import type { ExperimentRecord, Progress, TimelineEntry } from "../record.js";
 import { type PlannedFault, planFaults } from "../schedule.js";
 import {
@@ -24,17 +26,9 @@ import {
   withoutFalseCompletions,
   workloadProblems,
 } from "../workloads.js";
+import { NoBaselineError } from "./baseline.js";
 import { disturbsDNS, namespacesOf } from "./bypass.js";
-import {
-  describePlainChaos,
-  faultsElsewhere,
-  foreignFaults,
-  listServices,
-  probesInDefault,
-  probesInOnePod,
-  sharedProcesses,
-  unwatchedService,
-} from "./caveats.js";
+import { describePlainChaos, foreignFaults, listServices, sharedProcesses, unwatchedService } from "./caveats.js";
 import { Coverage } from "./coverage.js";
 import { hasPeers, judgeHiddenPeers } from "./hidden-peers.js";
 import { KubeletReports } from "./kubelet-reports.js";
@@ -44,7 +38,6 @@ import { awaitRecovery, listWorkloads } from "./recovery.js";
 import { ScheduleRunner } from "./schedule-runner.js";
 import { judgeShrunkWorkloads } from "./shrunk-workloads.js";
 import { TerminatingPods } from "./terminating-pods.js";
-import { inNamespace, labEntries, readLastOutputs, readPodLogs, restartEntries, watchLab } from "./timeline.js";
 import { repeat, reportEveryMs, retry } from "./waiting.js";
 
 const abortCheckMs = 500;
@@ -105,25 +98,21 @@ async function abortWhenLabStops({ lab, clock }: RunPorts, run: AbortController)
   run.abort(new Error("The lab has stopped. Its next start deletes the experiment's objects."));
 }
 
-type CPUTimes = ReturnType<NonNullable<RunPorts["readCPUTimes"]>>;
-
-const busyPercentOf = (from: CPUTimes | undefined, to: CPUTimes | undefined): number[] =>
-  from && to && to.total > from.total ? [Math.round(100 * (1 - (to.idle - from.idle) / (to.total - from.total)))] : [];
-
 class Run {
   readonly #timeline: TimelineEntry[] = [];
   readonly #closers: (() => Promise<unknown>)[] = [];
   /** The first ends the faults and steps, the second everything. */
   readonly #stopped = new AbortController();
   readonly #ended = new AbortController();
-  #hasBegun = false;
+  readonly #doubts: Reason[] = [];
+  #nowMs: (() => number) | undefined;
   #hasCrashed = false;
   #lastSeen: WorkloadObjects | undefined;
   #grace: Timer | undefined;
   readonly #abort = (): void => {
     const { ports, onInterrupted } = this.options;
     this.#stopped.abort();
-    if (this.#hasBegun && onInterrupted) this.#grace = ports.clock.after(interruptionGraceMs, () => this.#ended.abort());
+    if (this.#nowMs !== undefined && onInterrupted) this.#grace = ports.clock.after(interruptionGraceMs, () => this.#ended.abort());
     else this.#ended.abort();
   };
 
@@ -135,18 +124,39 @@ class Run {
 
   async execute(): Promise<ExperimentRecord> {
     const { experiment, ports, signal, seed } = this.options;
-    const { lab, clock, limits } = ports;
     signal.throwIfAborted();
-    const status = await lab.status();
-    const prepared = await prepareRun({ ...this.options, signal: this.#ended.signal }, (resource) => this.#own(resource));
-    const { load, all, actions, workloadsNeverReady } = prepared;
+    const status = await ports.lab.status();
+    const named = namespacesOf(experiment);
+    const journal = new Journal({
+      ports,
+      namespace: experiment.namespace ?? "default",
+      covers: (namespace) => experiment.namespace === undefined || named.has(namespace),
+      onNotable: (entry) => this.#nowMs && this.options.onEntry({ atMs: this.#nowMs(), ...entry }),
+    });
+    try {
+      const prepared = await prepareRun({ ...this.options, signal: this.#ended.signal }, (resource) => this.#own(resource));
+      return await this.#measure(prepared, status, journal);
+    } catch (error) {
+      if (!(error instanceof NoBaselineError) || signal.aborted) throw error;
+      const wallMs = ports.clock.wallMs();
+      const nothing = { requests: [], faultsInjected: 0, workloadsChecked: 0, workloadsSkipped: [], problems: [], healedMs: undefined };
+      const doubts = reasonsOf("no-baseline", [error.message]);
+      return { seed, startedAt: new Date(wallMs).toISOString(), endedMs: 0, ...nothing, doubts, ...journal.read(wallMs) };
+    } finally {
+      await journal.close();
+    }
+  }
+
+  async #measure(prepared: Prepared, status: LabStatus, journal: Journal): Promise<ExperimentRecord> {
+    const { experiment, ports, signal, seed } = this.options;
+    const { lab, clock, limits } = ports;
+    const { load, all, actions } = prepared;
     const { nowMs } = load;
     // Before the load begins, because a long Schedule takes seconds to plan.
     const planned = planFaults(experiment, new SeededRandom(seed), clock.wallMs());
     const startedAt = new Date(clock.wallMs());
-    const cpuBefore = ports.readCPUTimes?.();
     load.start();
-    this.#hasBegun = true;
+    this.#nowMs = nowMs;
     void watchLab(
       ports,
       (change, agoMs) => this.#note({ atMs: Math.max(0, nowMs() - agoMs), ...change, isFault: false }),
@@ -155,9 +165,7 @@ class Run {
     const schedule = await this.#runSchedule(prepared, planned);
     const endedMs = nowMs();
     this.#reportHangingCalls(prepared);
-    const cpu = ports.readCPUTimes?.();
-    const recoveryWaitMs = experiment.expect.healedWithinMs;
-    const disturbedMs = firstDisturbanceMs(this.#timeline);
+    const { healedWithinMs } = experiment.expect;
     const calmSinceMs = [...schedule.faults.records, ...schedule.steps].reduce((last, { untilMs }) => Math.max(last, untilMs), -Infinity);
     const { injected } = schedule.faults;
     const coverage = new Coverage(ports, experiment, injected, all);
@@ -173,39 +181,35 @@ class Run {
       );
       const ofCluster = await this.#observeCluster(coverage, schedule, kubelets, prepared);
       if (hasLoad) terminating.onListed(this.#lastSeen?.pods ?? []);
-      return [...uncordoned, ...ofCluster, ...(await load.observeProblems(endedMs, disturbedMs, ofCluster.length === 0))];
+      return [...uncordoned, ...ofCluster, ...(await load.observeProblems(endedMs, ofCluster.length === 0))];
     };
     const waiting = {
       observeProblems,
-      hasSettled: () => load.hasSettled(calmSinceMs) && !this.#hasCrashed,
+      hasSettled: () => load.hasSettled() && !this.#hasCrashed,
       isWaiting: (fromMs: number, untilMs: number) =>
         load.isWaiting(fromMs, untilMs) ||
-        (terminating.isWaiting && nowMs() < endedMs + Math.max(recoveryWaitMs, confirmationMsMax)) ||
+        (terminating.isWaiting && nowMs() < endedMs + Math.max(healedWithinMs, confirmationMsMax)) ||
         (kubelets.unconfirmed.length > 0 && nowMs() < fromMs + confirmationMsMax),
       clock,
-      deadlineMs: endedMs + recoveryWaitMs,
+      deadlineMs: endedMs + healedWithinMs,
+      isTooLate: () => load.blind.leastRecoveryMs(endedMs, [nowMs() - 1]) > healedWithinMs,
       nowMs,
       signal,
     };
     const isCutShort = signal.aborted;
-    const unknown = { healedMs: undefined, problems: [] };
-    const recovery = signal.aborted
-      ? unknown
-      : await awaitRecovery(waiting).catch((error) => (signal.aborted ? unknown : Promise.reject(error)));
-    const busyPercents = [...busyPercentOf(cpuBefore, cpu), ...busyPercentOf(cpu, ports.readCPUTimes?.())];
+    const unknown = { healedMs: undefined, problems: [], unhealthyMs: [] };
+    const hasNoBaseline = this.#doubts.some(({ code }) => code === "no-baseline");
+    const recovery =
+      signal.aborted || hasNoBaseline
+        ? unknown
+        : await awaitRecovery(waiting).catch((error) => (signal.aborted ? unknown : Promise.reject(error)));
+    const recoveryWaitMs = nowMs() - endedMs;
     const unfinished = recovery.healedMs === undefined ? [] : await this.#awaitReleases(prepared, waiting.deadlineMs - nowMs());
     if (this.options.onInterrupted === undefined) signal.throwIfAborted();
-    const { deviations, logs, ...measured } = await load.finish(recovery.healedMs !== undefined);
+    const { doubts, logs, ...measured } = await load.finish(recovery.healedMs !== undefined);
     // The lab may have needed several attempts to clear a fault.
     await schedule.faults.update();
-    const hasOwnPods = limits.length === 0 && (experiment.manifests.length > 0 || experiment.namespace !== undefined);
-    const podLogs = hasOwnPods && !signal.aborted ? [await readPodLogs(experiment.namespace ?? "default", ports)] : [];
     const faults = schedule.faults.records;
-    const restarts = restartEntries(before.pods, this.#lastSeen?.pods ?? [], startedAt.getTime()).map((one) =>
-      inNamespace(one, experiment.namespace),
-    );
-    // The others follow from what the console has already shown.
-    for (const entry of restarts) if (entry.code === "container-crashed") this.options.onEntry(entry);
     const after = this.#lastSeen ?? before;
     if (recovery.problems.length > 0) for (const entry of await readLastOutputs(after.pods, ports, nowMs())) this.#note(entry);
     const jobs = signal.aborted
@@ -214,43 +218,38 @@ class Run {
     const shrunk = judgeShrunkWorkloads(workloads, observeWorkloads(after), experiment, actions.applied);
     const services = injected.some(hasPeers) && !signal.aborted ? await listServices(ports).catch(() => undefined) : [];
     const hidden = judgeHiddenPeers(schedule.faults, { pods: [...all.pods, ...after.pods], services });
+    const heldMs = recovery.healedMs === undefined ? [] : load.findHeld(endedMs, recovery.healedMs);
+    const ofLab = await labEntries(lab, startedAt.getTime(), this.#timeline, experiment.namespace);
+    const { timeline, ...written } = journal.read(startedAt.getTime());
     const record: ExperimentRecord = {
       seed,
       startedAt: startedAt.toISOString(),
       endedMs,
       recoveryWaitMs,
-      ...(busyPercents.length > 0 && { hostBusyPercent: Math.max(...busyPercents) }),
       problems: await coverage.explainLosses(recovery.problems, actions.applied, startedAt.getTime()).catch(() => recovery.problems),
-      healedMs: recovery.healedMs === undefined ? undefined : load.correctHealedMs(recovery.healedMs, endedMs, disturbedMs),
+      healedMs: recovery.healedMs === undefined ? undefined : Math.max(recovery.healedMs, ...heldMs),
+      unhealthyMs: [...recovery.unhealthyMs, ...heldMs].sort((a, b) => a - b),
       ...measured,
       faults,
       faultsInjected: faults.length,
-      faultsMissed: schedule.faultsMissed,
       steps: schedule.steps,
-      deviations: [
-        ...schedule.deviations,
-        ...abridge(shrunk.unproven),
-        ...hidden.unproven,
-        ...(recovery.healedMs === undefined ? [] : terminating.describe()),
-        ...(signal.aborted ? [] : [...deviations, ...unfinished, ...jobs.unproven, ...[...actions.chaos].map(describePlainChaos)]),
+      doubts: [
+        ...this.#doubts,
+        ...(hasNoBaseline ? [] : schedule.doubts),
+        ...reasonsOf("fault-missed", [...hidden.unproven, ...[...actions.chaos].map(describePlainChaos)]),
+        ...reasonsOf("recovery-unproven", [...shrunk.unproven, ...(recovery.healedMs === undefined ? [] : terminating.describe())]),
+        ...(signal.aborted ? [] : [...doubts, ...reasonsOf("recovery-unproven", [...unfinished, ...jobs.unproven])]),
       ],
       workloadsChecked: workloads.filter(isHealthy).length,
       workloadsSkipped: workloads.filter((workload) => !isHealthy(workload)).map(({ name }) => name),
-      workloadsNeverReady,
       limits: [
         ...limits,
         ...(disturbsDNS(experiment) && !ports.network.useClusterDNS ? ["name lookups of the load and probes"] : []),
         ...prepared.notChecked,
         ...abridge([...actions.configured]).map((name) => `whether the pods read the changed ${name} (that alone restarts none of them)`),
         ...unwatchedService(experiment),
-        ...faultsElsewhere(injected, experiment),
-        ...probesInDefault(experiment),
-        ...probesInOnePod(experiment, all),
         ...prepared.checks.describeUnmatchedSelections(),
-        ...load.describeUnconfirmed(),
         ...load.describeClientGaps(),
-        ...load.describeExtras(endedMs),
-        ...load.describeLateFailures(endedMs, calmSinceMs),
         ...hidden.notChecked,
         ...sharedProcesses(injected, status.processes),
         ...(await lab.faults({ includeEnded: true }).then(
@@ -264,19 +263,15 @@ class Run {
           (error: Error) => [`whether other faults were in effect (${error.message})`],
         )),
         ...schedule.untried,
-        ...(recovery.healedMs === undefined ? [] : [...abridge(kubelets.unconfirmed), ...kubelets.describeYoungest(after)]),
+        ...(recovery.healedMs === undefined ? [] : abridge(kubelets.unconfirmed)),
         ...completedSince(before, after).map((name) => `recovery of ${name}, which ran to completion`),
         ...jobs.notChecked,
         ...abridge(prepared.owners.describeUnchecked()),
         ...abridge(shrunk.notChecked),
-        ...(experiment.namespace === undefined ? [] : ["recovery of workloads in other namespaces"]),
       ],
-      logs: [...logs, ...podLogs].filter(({ text }) => text !== ""),
-      timeline: [
-        ...this.#timeline,
-        ...(await labEntries(lab, startedAt.getTime(), this.#timeline, experiment.namespace)),
-        ...restarts,
-      ].sort((a, b) => a.atMs - b.atMs),
+      logs: logs.filter(({ text }) => text !== ""),
+      ...written,
+      timeline: [...this.#timeline, ...ofLab, ...timeline].sort((a, b) => a.atMs - b.atMs),
     };
     if (signal.aborted) this.options.onInterrupted?.({ ...record, isInterrupted: true, ...(!isCutShort && { wasRecovering: true }) });
     signal.throwIfAborted();
@@ -298,14 +293,18 @@ class Run {
     const { signal } = this.#stopped;
     const session = this.#own(await ports.lab.openSession());
     const onEntry = (entry: TimelineEntry): void => this.#note(entry);
-    const schedule = new ScheduleRunner({ experiment, ports, session, checks, actions, planned, nowMs, onEntry, signal });
+    const stop = (reason: Reason): void => {
+      this.#doubts.push(reason);
+      this.#stopped.abort();
+    };
+    const onFirst = (text = load.findOpenOutage()): void => void (text !== undefined && stop({ code: "no-baseline", text }));
+    const schedule = new ScheduleRunner({ experiment, ports, session, checks, actions, planned, nowMs, onEntry, onFirst, signal });
     this.options.onStart?.(() => ({ endedMs: nowMs(), ...load.observeCalls(), ...schedule.observeSpans() }));
     const timer = repeat(ports.clock, abortCheckMs, () => {
       const subject = experiment.expect.abortsEarly && !signal.aborted ? load.findBreach(schedule.endMsMax) : undefined;
       if (subject === undefined) return;
       this.#note({ atMs: nowMs(), subject, text: "exceeded a bound, so the run is aborted", isFault: false });
-      schedule.deviations.push(`the run was aborted at ${seconds(nowMs())}, so later faults and steps were not tried`);
-      this.#stopped.abort();
+      stop({ code: "run-incomplete", text: `the run was aborted at ${seconds(nowMs())}, so later faults and steps were not tried` });
     });
     await schedule.run().finally(() => timer.cancel());
     await session.close();

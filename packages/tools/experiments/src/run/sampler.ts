@@ -2,33 +2,36 @@
 //
 // S1. More attempts than the file asks for could break a sound service. Only a slower series gets extra ones after the run, up to one a second.
 import { type Clock, delay, type Timer } from "@lenj/base";
-import { isFailure, successesMin } from "../judge/outages.js";
-import { denseMsMax } from "../judge/series.js";
+import { isFailure } from "../judge/calls.js";
 import type { RequestRecord, Series } from "../record.js";
 import { UnobservedError } from "./pod-checks.js";
-import { StatusError } from "./statuses.js";
+import { StatusError } from "./requests.js";
 import { TimeoutError } from "./waiting.js";
 
 export interface SamplerOptions {
   readonly name: string;
   readonly everyMs: number;
-  /** Attempts in flight. Further ones are not made, and count as failed unless the others succeed. */
+  /** Attempts in flight. Further ones are not made, so their outcome is unknown. */
   readonly openMax: number;
   readonly attempt: () => Promise<void>;
   /** Attempts change nothing, and a Service spreads them over its endpoints. */
   readonly isBalanced?: boolean;
   /** Attempts are HTTP requests that may change something. */
   readonly isWrite?: boolean;
-  /** Attempts are commands in a pod, which pile up while it cannot be reached. */
+  /** Attempts are commands in a pod. */
   readonly isInPod?: boolean;
 }
 
+/** So many successes in a row miss one dead endpoint of three in 5 of a million runs. */
+export const successesMin = 30;
+/** After the end, a series with a longer interval gets extra attempts. */
+export const denseMsMax = 1_000;
 /** At this interval, the calm after a run has enough attempts to show a dead endpoint. */
 const quickMsMax = 60;
 /** How long the run waits for a scheduled write, instead of making an extra one. */
 const writeWaitMsMax = 30_000;
 /** After a stall of this process, older attempts are skipped: a larger burst could overload a sound service. */
-const lateMsMax = 100;
+const lateMsMaxOf = (everyMs: number): number => Math.min(denseMsMax, Math.max(100, 10 * everyMs));
 
 interface Entry {
   readonly atMs: number;
@@ -50,8 +53,6 @@ export class Sampler {
   #tickMs = 0;
   /** When the latest successful attempt ended. */
   succeededMs: number | undefined;
-  /** The number of attempts outside the schedule. */
-  extras = 0;
 
   constructor(
     readonly options: SamplerOptions,
@@ -84,7 +85,7 @@ export class Sampler {
       this.#tickMs = nowMs();
       // A timer may also fire a little early.
       const last = Math.max(next, Math.floor((this.#tickMs - startMs) / everyMs));
-      const first = Math.max(next, last - Math.floor(lateMsMax / everyMs));
+      const first = Math.max(next, last - Math.floor(lateMsMaxOf(everyMs) / everyMs));
       const skipped = first - next;
       next = last + 1;
       this.#timer = clock.after(Math.max(everyMs / 2, startMs + next * everyMs - this.#tickMs), tick);
@@ -117,7 +118,7 @@ export class Sampler {
       await delay(this.time.clock, quickMsMax, signal);
       if (this.#hasRoom(0)) this.#sendExtra(0);
       for (const call of [await this.observeLatest(0, signal), ...this.calls.slice(from)]) seen.add(call);
-      const failed = [...seen].find(isFailure);
+      const failed = [...seen].find((call) => isFailure(call) && !call.isUnobserved);
       if (failed !== undefined) return `failed again, with ${JSON.stringify(failed.error)}`;
     }
     return undefined;
@@ -145,7 +146,6 @@ export class Sampler {
   #sendExtra(sinceMs: number): void {
     const [isBehind, isFirst] = [(this.succeededMs ?? -1) < sinceMs, !this.#hasCaughtUp];
     this.#hasCaughtUp = true;
-    this.extras++;
     this.#send((call, error) => {
       this.#isLimited ||= error instanceof StatusError && error.status === 429;
       return isBehind && !this.#isLimited && (isFirst || !isFailure(call));
@@ -153,7 +153,7 @@ export class Sampler {
   }
 
   #send(isKept: (call: RequestRecord, error?: Error) => boolean, skipped = 0): void {
-    const { openMax, attempt, isInPod } = this.options;
+    const { openMax, attempt } = this.options;
     const { nowMs } = this.time;
     const atMs = nowMs();
     const entry: Entry = { atMs };
@@ -164,7 +164,6 @@ export class Sampler {
         error: error.message || String(error.code),
         ...(error instanceof TimeoutError && { isTimeout: true }),
         ...(error instanceof UnobservedError && { isUnobserved: true }),
-        ...(isUnsent && { isUnsent }),
       };
       entry.call = { atMs, tookMs: nowMs() - atMs, ...failure, ...(skipped > 0 && { skipped }) };
       if (error === undefined) this.succeededMs = nowMs();
@@ -172,7 +171,7 @@ export class Sampler {
       return entry.call;
     };
     if (isUnsent) {
-      record(new (isInPod ? UnobservedError : Error)(`not sent: ${openMax} earlier requests have no response yet`));
+      record(new UnobservedError(`not sent: ${openMax} earlier requests have no response yet`));
       return;
     }
     const ended = attempt()

@@ -4,8 +4,9 @@ import { contradictionOf, type Fault, faultDescriptors, isLasting, settingOf } f
 import { LabError, type LabSession } from "@lenj/lab";
 import type { Check, Experiment, Step, Trigger } from "../experiment.js";
 import { abridge, seconds } from "../judge/findings.js";
+import { type Reason, type ReasonCode, reasonsOf } from "../reasons.js";
 import type { Progress, Span, TimelineEntry } from "../record.js";
-import { type PlannedFault, planEndMs } from "../schedule.js";
+import { isRole, type PlannedFault, planEndMs } from "../schedule.js";
 import type { Actions } from "./actions.js";
 import { findBypass } from "./bypass.js";
 import type { Checks } from "./checks.js";
@@ -16,7 +17,6 @@ import type { RunPorts } from "./ports.js";
 import { chosenTarget, resolveFaults } from "./resolve-faults.js";
 import { watchSelectionGaps } from "./selection-gaps.js";
 import { type Kills, watchExits } from "./signalled.js";
-import { findSparedStores } from "./spared-stores.js";
 import { findCause, PermanentError, repeat, retry, withTimeout } from "./waiting.js";
 
 /** How long a fault waits for its target, which may be restarting or in an election. */
@@ -32,7 +32,6 @@ const hasKilled = (error: unknown): boolean => findCause(error, LabError)?.code 
 interface Before {
   readonly findMiss?: Awaited<ReturnType<typeof watchExits>>;
   readonly skipped?: readonly string[];
-  readonly stores?: ReturnType<typeof findSparedStores>;
   readonly bypass?: Promise<string | undefined>;
 }
 
@@ -45,14 +44,15 @@ export interface ScheduleOptions {
   readonly planned: readonly PlannedFault[];
   readonly nowMs: () => number;
   readonly onEntry: (entry: TimelineEntry) => void;
+  /** Called before the first fault or step begins. It may abort `signal`. */
+  readonly onFirst: () => void;
   /** Ends the schedule early. */
   readonly signal: AbortSignal;
 }
 
 export class ScheduleRunner {
   readonly faults: FaultLog;
-  readonly faultsMissed: string[] = [];
-  readonly deviations: string[] = [];
+  readonly doubts: Reason[] = [];
   /** The nodes, processes and pods that a fault has killed. */
   readonly killed = new Set<string>();
   /** The IDs of the containers that got a signal which they can handle. */
@@ -63,6 +63,7 @@ export class ScheduleRunner {
   readonly untried: string[];
   readonly #missedDraws: { readonly path: string; readonly text: string }[] = [];
   #hasFailedDrain = false;
+  #hasBegun = false;
   /** The steps and conditional faults that have not ended. Each may prolong the run. */
   readonly #open: Set<Step | PlannedFault>;
   readonly #activeSteps = new Map<Step, Omit<Span, "untilMs">>();
@@ -75,7 +76,7 @@ export class ScheduleRunner {
     this.#planned = options.planned;
     for (const { schedule, chaos, target } of options.experiment.faults)
       if (schedule !== undefined && !this.#planned.some((one) => one.chaos === chaos))
-        this.faultsMissed.push(`${target} is not due within the run`);
+        this.#doubt("fault-not-injected", `${target} is not due within the run`);
     this.faults = new FaultLog(options.ports, options.nowMs, options.onEntry);
     this.#order = new FaultOrder(this.faults, options.ports.clock);
     const drawn = new Set(this.#planned.map(({ path }) => path.join()));
@@ -121,10 +122,11 @@ export class ScheduleRunner {
     await this.faults.update();
     const overlaps = findLostOverlaps(signal.aborted ? [] : this.#observeEntries());
     this.untried.push(...abridge(excused), ...abridge(overlaps.notChecked));
-    this.deviations.push(...abridge(overlaps.unproven));
-    this.faultsMissed.push(...this.#missedDraws.filter(({ path }) => !injected.has(path)).map(({ text }) => text));
+    this.#doubt("fault-ended-early", ...overlaps.unproven);
+    this.#doubt("fault-not-injected", ...this.#missedDraws.filter(({ path }) => !injected.has(path)).map(({ text }) => text));
     if (!signal.aborted && !actions.hasEvicted && !this.#hasFailedDrain && experiment.steps.some(({ type }) => type === "drain"))
-      this.deviations.push(
+      this.#doubt(
+        "step-ineffective",
         `no drain evicted a pod${experiment.namespace ? " of this namespace" : ""}. Most likely the pods were on other nodes.`,
       );
   }
@@ -154,6 +156,7 @@ export class ScheduleRunner {
     try {
       await this.#order.awaitTurn(step, signal);
       await this.#awaitTrigger(step);
+      this.#begin();
       const fromMs = nowMs();
       this.#note(name, "started", { isStep: true });
       this.#activeSteps.set(step, { name, fromMs });
@@ -164,12 +167,12 @@ export class ScheduleRunner {
       const isSuperseded = actions.superseded.has(step);
       this.#note(name, isSuperseded ? "ended: another change replaced its revision" : "finished");
       if (isSuperseded) this.untried.push(`whether the step "${name}" would have finished (another change replaced its revision)`);
-      if (unchanged !== undefined) this.deviations.push(`the step "${name}" changed nothing: ${unchanged}`);
+      if (unchanged !== undefined) this.#doubt("step-ineffective", `the step "${name}" changed nothing: ${unchanged}`);
     } catch (error) {
       if (signal.aborted) return;
       if (step.type === "drain") this.#hasFailedDrain = true;
       this.#note(name, `failed: ${(error as Error).message}`);
-      this.deviations.push(`the step "${name}" failed: ${(error as Error).message}`);
+      this.#doubt("step-ineffective", `the step "${name}" failed: ${(error as Error).message}`);
     }
   }
 
@@ -181,6 +184,7 @@ export class ScheduleRunner {
     try {
       await this.#order.awaitTurn(planned, this.options.signal);
       await this.#awaitTrigger(planned);
+      this.#begin();
       if (planned.when && planned.forMs === undefined && planned.faults.some(isLasting) && this.options.nowMs() >= this.#endMs)
         throw new Error("its `when` condition held only after the end of the duration, which is also its own end. Give it a `for`.");
       before = await this.#inject(planned, injections);
@@ -191,18 +195,14 @@ export class ScheduleRunner {
         const text = `the fault "${key}: ${subject}"${planned.when ? "" : ` at ${seconds(atMs)}`} was ${outcome}`;
         this.#note(subject, `${key} ${outcome}`);
         if (planned.path[0] === "random") this.#missedDraws.push({ path: planned.path.join(), text });
-        else this.faultsMissed.push(text);
+        else this.#doubt("fault-not-injected", text);
       }
     }
     if (injections.length > 0) await this.#follow(planned, injections, before);
   }
 
   /** Resolves when the fault is due to end. */
-  async #follow(
-    planned: PlannedFault,
-    injections: readonly Injection[],
-    { findMiss, bypass, stores, skipped = [] }: Before,
-  ): Promise<void> {
+  async #follow(planned: PlannedFault, injections: readonly Injection[], { findMiss, bypass, skipped = [] }: Before): Promise<void> {
     const { experiment, ports, nowMs } = this.options;
     const { key, path, atMs, seed, forMs, until, allow } = planned;
     const faults = injections.map(({ fault }) => fault);
@@ -211,7 +211,7 @@ export class ScheduleRunner {
     const name = `${planned.chaos?.kind ?? key} ${abridge(shown, 3).join(", ")}`;
     const logged: LoggedFault = {
       name,
-      targets: shown,
+      ...(isRole(planned.target) && { role: planned.target }),
       key,
       path,
       atMs,
@@ -227,13 +227,12 @@ export class ScheduleRunner {
     const findGaps = watchSelectionGaps(planned, { name, faults, ids, skipped }, ports);
     if (ids.length > 0 && until !== undefined) await this.#clearWhen(until, forMs ?? 0, logged, ids);
     else if (ids.length > 0) await this.#sleepUntil(forMs === undefined ? this.#endMs : nowMs() + forMs);
-    const { notChecked, unproven, latePeers } = await findGaps();
+    const { notChecked, unproven, latePeers } = findGaps();
     for (const text of notChecked) this.#skip(text);
-    this.deviations.push(...unproven);
+    this.#doubt("fault-missed", ...unproven);
     if (latePeers) logged.latePeers = latePeers;
     logged.causedExit = await findCausedExit(faults, ports.clock.wallMs() - nowMs() + (injections[0]?.requestedMs ?? 0), ports);
     logged.miss = await miss;
-    logged.findSpared = await stores;
     logged.bypass = (await bypass) && (await findBypass(faults, experiment, ports));
   }
 
@@ -268,7 +267,6 @@ export class ScheduleRunner {
         before = {
           skipped,
           bypass: findBypass(faults, experiment, ports),
-          stores: findSparedStores(faults, experiment, ports),
           findMiss: await watchExits(faults, ports, this, signal, planned.forMs),
         };
       }
@@ -320,7 +318,8 @@ export class ScheduleRunner {
       if (reports.some(({ endReason }) => endReason === "Completed"))
         throw new Error(`its \`until\` condition did not hold within ${seconds(withinMs)}`);
       if (attempts === 1 && !logged.allow?.includes("early-end") && !(await this.#hasWaited(until, tookMs)))
-        this.deviations.push(
+        this.#doubt(
+          "fault-ended-early",
           `the fault "${logged.name}" ended at the first check of its \`until\` condition, which may have already held. If that is expected, add \`allow: early-end\`.`,
         );
       logged.isReleased = true;
@@ -328,7 +327,7 @@ export class ScheduleRunner {
       this.#note(logged.name, "ended: its `until` condition holds");
     } catch (error) {
       if (!this.options.signal.aborted)
-        this.deviations.push(`the fault "${logged.name}" did not end as planned: ${(error as Error).message}`);
+        this.#doubt("fault-ended-early", `the fault "${logged.name}" did not end as planned: ${(error as Error).message}`);
     }
   }
 
@@ -345,14 +344,7 @@ export class ScheduleRunner {
 
   async #awaitTrigger({ atMs, when, withinMs }: Trigger): Promise<void> {
     if (when === undefined) return;
-    const { attempts, tookMs } = await this.#awaitCheck(
-      "when",
-      when,
-      withinMs ?? this.options.experiment.durationMs - atMs,
-      withinMs !== undefined,
-    );
-    const text = `whether the \`when\` condition at ${seconds(atMs)} can be false (it held at its first check)`;
-    if (attempts === 1 && tookMs < atOnceMsMax) this.#skip(text);
+    await this.#awaitCheck("when", when, withinMs ?? this.options.experiment.durationMs - atMs, withinMs !== undefined);
   }
 
   /** Unless `isStrict`, the attempt that is in flight after `withinMs` may finish. */
@@ -382,7 +374,17 @@ export class ScheduleRunner {
     const text = `the ${chaos?.kind} missed ${part}. If that is expected, add \`allow: no-hits\`.`;
     const hasBeenInjected = this.faults.records.some((one) => one.path.join() === path.join());
     if (!isSuspect || hasBeenInjected || allow?.includes("no-hits")) this.#skip(`${chaos?.kind ?? key} of ${part}`);
-    else if (!this.deviations.includes(text)) this.deviations.push(text);
+    else this.#doubt("fault-missed", text);
+  }
+
+  #begin(): void {
+    if (!this.#hasBegun) this.options.onFirst();
+    this.#hasBegun = true;
+    this.options.signal.throwIfAborted();
+  }
+
+  #doubt(code: ReasonCode, ...texts: readonly string[]): void {
+    this.doubts.push(...reasonsOf(code, texts));
   }
 
   #skip(text: string): void {

@@ -62,7 +62,7 @@ describe("the judge", () => {
     writers.start();
     while (events < eventsMin && updates < 6 * eventsMin) await sleep(10);
     const history = await writers.finish(true);
-    const lab = { faultsInjected: 0, faultsMissed: [], workloadsChecked: 0, workloadsSkipped: [], problems: [], timeline: [] };
+    const lab = { faultsInjected: 0, workloadsChecked: 0, workloadsSkipped: [], problems: [], timeline: [] };
     return judge({ ...lab, seed: 1, startedAt: "", requests: [], history, endedMs: 0, healedMs: 0 }, { healedWithinMs: 1 });
   }
 

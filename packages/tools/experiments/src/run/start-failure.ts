@@ -2,10 +2,10 @@
 import { resources } from "@lenj/client";
 import { isReady } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
+import { readLastOutputs } from "../journal/lab-entries.js";
 import { abridge } from "../judge/findings.js";
 import type { RunPorts } from "./ports.js";
 import { listTimeoutMs } from "./recovery.js";
-import { readLastOutputs } from "./timeline.js";
 import { withDeadline } from "./waiting.js";
 
 const lengthMax = 300;

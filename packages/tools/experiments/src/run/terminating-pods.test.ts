@@ -1,5 +1,4 @@
-import { ManualClock } from "@lenj/base";
-import { findSparedPods, TerminatingPods } from "./terminating-pods.js";
+import { TerminatingPods } from "./terminating-pods.js";
 
 const podOf = (name: string, state: object = { running: {} }, isDeleted = true) => ({
   metadata: { namespace: "shop", name, uid: name, ...(isDeleted && { deletionTimestamp: "2027-01-01T00:00:00Z" }) },
@@ -17,10 +16,4 @@ it("waits for the pods that were deleted during the run, and a little longer", (
   expect([pods.isWaiting, pods.describe()]).toEqual([true, []]);
   nowMs = 5_000;
   expect(pods.isWaiting).toBe(false);
-});
-
-it("names the Terminating pods that a fault has spared", async () => {
-  const client = { list: async () => ({ items: [podOf("old"), podOf("hit"), podOf("new", undefined, false)] }) };
-  const faults = [{ type: "kill", target: "pod/shop/hit" }] as const;
-  expect(await findSparedPods({ selector: "app=web" }, faults, { client, clock: new ManualClock() } as never)).toEqual(["pod/shop/old"]);
 });

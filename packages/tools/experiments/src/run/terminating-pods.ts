@@ -1,15 +1,12 @@
 // A Terminating pod keeps serving its open connections, so it can hide a broken successor, or a fault on that, from the load.
 import { objectName, resources } from "@lenj/client";
-import type { Fault, PodSelection } from "@lenj/faults";
 import type { corev1 } from "@lenj/proto/k8s";
 import { abridge } from "../judge/findings.js";
 import { calmMs } from "../judge/outages.js";
 import { ownerOf } from "../workloads.js";
 import type { RunPorts } from "./ports.js";
 import { startMsMax } from "./recovery.js";
-import { retry, withDeadline } from "./waiting.js";
-
-const listTimeoutMs = 2_000;
+import { retry } from "./waiting.js";
 
 const isLingering = (pod: corev1.Pod): boolean =>
   pod.metadata?.deletionTimestamp !== undefined &&
@@ -68,17 +65,4 @@ export class TerminatingPods {
         `pod ${name} was still Terminating when the run ended, and may have served the load in its successor's place. Raise \`healedWithin\`.`,
     );
   }
-}
-
-/** The Terminating pods that match a fault's selector, which selects none of them. Undefined if the API server does not respond. */
-export async function findSparedPods(
-  { namespace = "default", selector }: PodSelection,
-  faults: readonly Fault[],
-  { client, clock }: Pick<RunPorts, "client" | "clock">,
-): Promise<string[] | undefined> {
-  const { items } = await withDeadline(clock, listTimeoutMs, (signal) =>
-    client.list<corev1.Pod>(resources.pods, { namespace, labelSelector: selector ?? "", signal }),
-  ).catch(() => ({ items: undefined }));
-  const names = items?.filter(isLingering).map((pod) => `pod/${objectName(pod)}`);
-  return names?.filter((name) => !faults.some(({ target }) => target === name));
 }

@@ -60,7 +60,7 @@ describeNeeding(["root", "postgres", "redis", "etcd", "nats"], "the built-in cli
     const env = { STORE_ACCESS: '{"kind":"redis"}', STORE_ADDRESS: `127.0.0.1:${port}` };
     const client = promisify(execFile)(process.execPath, [programFile("experiments/dist/bin/store-client.js")], { env });
     client.child.stderr?.once("data", () => client.child.stdin?.end());
-    expect(describeGaps("db", (await client).stderr)).toEqual(expected);
+    expect(describeGaps("db", { kind: "redis" }, (await client).stderr)).toEqual(expected);
   });
 
   it("follows its address to no server and to another, although the first stays up", async () => {
@@ -161,7 +161,7 @@ describeNeeding(["root", "postgres", "redis", "etcd", "nats"], "the built-in cli
     choose = () => (Array.isArray(lines.at(-1)?.value) && ++count === 3 ? second : first);
     client.stdin.end();
     await once(client, "close").finally(() => service.close());
-    expect(describeGaps("db", log())).toEqual([expect.stringMatching(/every member behind client db .*NOPERM/)]);
+    expect(describeGaps("db", { kind: "redis" }, log())).toEqual([expect.stringMatching(/every member behind client db .*NOPERM/)]);
   }, 120_000);
 
   it("stops by itself if each kind of store refuses its password", async () => {

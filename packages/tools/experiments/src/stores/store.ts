@@ -30,11 +30,14 @@ export const [writingNote, removedNote] = ["Writing to ", "Removed "];
 export const unreadNote = "Cannot read from a member: ";
 
 /** The entries of "not checked" that follow from the log of a built-in client. */
-export function describeGaps(client: string, log: string): string[] {
+export function describeGaps(client: string, { kind, replicas }: StoreAccess, log: string): string[] {
   const lines = log.trim().split("\n");
   const unread = lines.find((line) => line.startsWith(unreadNote))?.slice(unreadNote.length);
   return [
     ...(unread === undefined ? [] : [`whether every member behind client ${client} has kept the writes (a read of one failed: ${unread})`]),
+    ...(kind === "nats" && replicas !== 1
+      ? [`the followers of the stream of client ${client}, if it has any (only its leader answers reads)`]
+      : []),
     ...describeLeftover(client, lines),
   ];
 }

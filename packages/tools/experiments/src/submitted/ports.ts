@@ -19,7 +19,7 @@ export interface RunArchive {
   report(path: string): string;
 }
 
-export interface SubmissionAccess extends Pick<RunPorts, "runWithin"> {
+export interface SubmissionAccess extends Pick<RunPorts, "runWithin" | "readRunQueue"> {
   readonly client: ApiClient;
   readonly transport: RawTransport;
   readonly lab: LabClient;
@@ -36,7 +36,7 @@ const outputLengthMax = 16 * 2 ** 20;
 const quotedLengthMax = 500;
 
 export function createSubmissionPorts(access: SubmissionAccess, cwd: string): RunPorts {
-  const { client, transport, lab, clock, examples, runWithin, limits = [] } = access;
+  const { client, transport, lab, clock, examples, runWithin, readRunQueue, archive, limits = [] } = access;
   const files = new MemoryFiles(Object.fromEntries(Object.entries(examples).map(([path, text]) => [`/${path}`, text])));
   const command = createKubectl({ transport });
   const kubectl: RunPorts["kubectl"] = async (args, signal) => {
@@ -59,6 +59,9 @@ export function createSubmissionPorts(access: SubmissionAccess, cwd: string): Ru
     kubectl,
     runWithin,
     readPath: async (path, signal) => readBody(await getRaw(transport, { path, signal })),
+    ...(readRunQueue && { readRunQueue }),
+    // Only a saved run has a report that shows logs.
+    streamPath: archive && (async (path, signal) => (await getRaw(transport, { path, signal })).body),
     network: access.openNetwork(),
     discover: async () => (await readDiscovery(transport, new AbortController().signal)).resources,
     run: async (inPod, signal) => kubectl(await execArguments(inPod, lab, false), signal),

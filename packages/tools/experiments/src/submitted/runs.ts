@@ -85,7 +85,8 @@ export class SubmittedRuns {
       keep(record);
       const verdict = judge(record, experiment.expect);
       const plots = plotDataOf(record, verdict.violations[0]?.atMs);
-      return { phase: "Finished", message: "", verdict, plots, timeline: record.timeline.slice(-timelineEntriesMax) };
+      const timeline = record.timeline.filter(({ atMs, source }) => atMs >= 0 && source !== "event").slice(-timelineEntriesMax);
+      return { phase: "Finished", message: "", verdict, plots, timeline };
     };
     this.#run = run;
     this.#ended = execute()

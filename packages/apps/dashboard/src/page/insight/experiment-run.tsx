@@ -115,7 +115,8 @@ function Findings({ verdict: { violations, inconclusive, measurements, notChecke
               </td>
               <td>{measured}</td>
               <td>
-                {isMet !== undefined && <Badge tone={isMet ? "good" : "bad"}>{isMet ? "met" : "violated"}</Badge>} {expected}
+                {isMet !== undefined && <Badge tone={isMet ? "good" : "bad"}>{isMet ? "met" : "violated"}</Badge>}
+                {isMet === undefined && expected !== undefined && <Badge tone="warn">undecided</Badge>} {expected}
               </td>
             </tr>
           ))}

@@ -1,0 +1,61 @@
+// The figures of each fault: how long each load and member was out, and how many writes were lost. They decide nothing. Pure.
+import { countBefore, defined } from "@lenj/base";
+import type { RequestRecord, Span } from "../record.js";
+import { endOf, isFailure } from "./calls.js";
+import { findOutages, waitMsMax } from "./outages.js";
+
+export interface Affected {
+  readonly subject: string;
+  /** A `process` of a client's history. */
+  readonly member?: string;
+  readonly calls: readonly RequestRecord[];
+  /** When its lost writes were acknowledged. Absent if the history cannot tell. */
+  readonly lostMs?: readonly number[];
+}
+
+export interface Impact extends Pick<Affected, "subject" | "member"> {
+  readonly fault: string;
+  readonly faultMs: number;
+  /** Around the longest outage that began between this fault and the next, or else around the fault's start. Absent: there was none. */
+  readonly lastSuccessMs?: number;
+  readonly firstSuccessMs?: number;
+  /** From the one to the other. Absent if it has not ended. */
+  readonly outageMs?: number;
+  /** The fault began during the outage of an earlier one, and has none of its own. */
+  readonly isDuringOutage?: true;
+  readonly failed: number;
+  /** Acknowledged between the end of the previous fault and that of this one, or after the last. */
+  readonly lostWrites?: number;
+}
+
+/** A fault has effects before the lab confirms it. */
+const leadMs = 500;
+
+/** `faults` are in the order of their start. Those that began together share their figures. */
+export function measureImpacts(faults: readonly Span[], all: readonly Affected[]): Impact[] {
+  const impacts = all.flatMap(({ calls, lostMs, ...about }) => {
+    const outages = findOutages(calls).map((one) => ({ ...one, tookMs: one.untilMs - one.first.atMs }));
+    const successesMs = calls.flatMap((call) => (isFailure(call) || call.isUnobserved ? [] : call.atMs));
+    const blamed = lostMs?.map((atMs) => faults.find(({ untilMs }) => untilMs >= atMs) ?? faults.at(-1));
+    return faults.map((fault): Impact => {
+      const { name, fromMs } = fault;
+      const nextMs = faults[countBefore(faults, (one) => one.fromMs <= fromMs + waitMsMax)]?.fromMs ?? Number.POSITIVE_INFINITY;
+      // A call that is in flight when a fault begins may fail because of it.
+      const own = outages.filter(({ first }) => endOf(first) >= fromMs - leadMs && first.atMs < nextMs - leadMs);
+      const [longest] = own.sort((one, other) => other.tookMs - one.tookMs);
+      const position = countBefore(successesMs, (atMs) => atMs < fromMs);
+      const { lastSuccessMs, firstSuccessMs } = longest ?? {
+        lastSuccessMs: successesMs[position - 1],
+        firstSuccessMs: successesMs[position],
+      };
+      const outageMs = longest === undefined ? 0 : firstSuccessMs && firstSuccessMs - (lastSuccessMs ?? 0);
+      const lostWrites = blamed?.filter((one) => one === fault).length;
+      const failed = own.reduce((sum, one) => sum + one.failed, 0);
+      const isDuringOutage =
+        (longest === undefined && outages.some(({ first, untilMs }) => first.atMs < fromMs && untilMs >= fromMs)) || undefined;
+      const figures = defined({ lastSuccessMs, firstSuccessMs, outageMs, isDuringOutage, lostWrites });
+      return { fault: name, faultMs: fromMs, ...about, failed, ...figures };
+    });
+  });
+  return impacts.sort((one, other) => one.faultMs - other.faultMs);
+}
