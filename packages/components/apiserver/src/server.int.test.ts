@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { connect as connectHTTP2 } from "node:http2";
 import { Client, credentials } from "@grpc/grpc-js";
 import { describeNeeding, itNeeding, unmetNeeds } from "@lenj/base/testing";
@@ -117,6 +118,21 @@ for (const kind of kinds) {
         304,
         "",
       ]);
+    });
+
+    it("outlives a watcher that leaves while an event waits for it", async () => {
+      const session = connectHTTP2(`https://127.0.0.1:${cluster.ports.rest}`, cluster.pem);
+      const path = "/api/v1/namespaces/kube-node-lease/configmaps";
+      const headers = { "content-type": "application/json" };
+      const create = (name: string) =>
+        cluster.fetch(path, { method: "POST", headers, body: JSON.stringify({ metadata: { name }, data: { a: "x".repeat(500_000) } }) });
+      const stream = session.request({ ":path": `${path}?watch=true` });
+      await once(stream, "response");
+      await create("unread");
+      await once(stream, "readable");
+      session.destroy();
+      await once(session, "close");
+      for (const name of ["later", "last"]) expect((await create(name)).code).toBe(201);
     });
 
     it("streams a watch over HTTP/2 from its first byte", async () => {

@@ -15,7 +15,8 @@ export async function serveWatch({ context, call, exchange, answer }: ResourceRe
   const take = (item: WatchItem): boolean => {
     if (stream.hasRoom?.() !== true || representation.transform.as === "PartialObjectMetadataList") return false;
     try {
-      void write(encoder.event(item));
+      // It fails only if the client leaves before the event is out, which also ends the loop.
+      write(encoder.event(item)).catch(() => {});
       return true;
     } catch {
       // The loop meets the same trouble, and tells the client.
