@@ -221,7 +221,7 @@ export interface ExperimentRecord {
 }
 
 /** What a run has seen until `endedMs`. An ExperimentRecord is one, too. */
-export interface Progress extends Pick<ExperimentRecord, "requests" | "probes" | "clients" | "steps" | "endedMs"> {
+export interface Progress extends Pick<ExperimentRecord, "requests" | "probes" | "clients" | "steps" | "endedMs" | "stoppedMs"> {
   readonly history?: Pick<History, "calls">;
   readonly faults?: readonly Span[];
 }

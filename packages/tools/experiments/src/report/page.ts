@@ -59,16 +59,16 @@ ${verdict.notChecked.map((text) => `<p class="note">Not checked: ${prose(text)}<
 ${verdict.violations.length === 0 ? "" : "<h2>Violations</h2>"}
 ${[...verdict.violations.map(formatViolation), ...lost].join("\n")}
 ${impacts.length === 0 ? "" : `<h2>Each fault</h2>\n${details("Outages and lost writes", table(impactTitles, impacts), impacts.length <= openRowsMax)}`}
-<h2>Over time</h2>
-<p class="note">The plots mark <span class="fault">faults</span>, <span class="step">steps</span> and the <span class="marker">first violation</span>. Drag to zoom, double-click to reset.<noscript> They need JavaScript.</noscript></p>
-${spans.length === 0 ? "" : details("Faults and steps", table(["Band", "From", "Until", "What", "Observed"], spans), spans.length <= openRowsMax)}
-${data.lanes.map(({ name }, index) => `<h3>${escapeXML(name)}</h3><div id="lane-${index}"></div>`).join("\n")}
 <h2>Timeline</h2>
 <form id="filters"><input type="search" name="search" aria-label="Search the timeline" placeholder="Search for all these words. -word leaves lines out.">${filters.join("")}</form>
 <p class="note"><span id="count"></span><noscript>The timeline needs JavaScript</noscript>. Double-click an entry to see everything around it. Negative times are those of the set-up.</p>
 ${(record.omissions ?? []).map((text) => `<p class="note">Cut for size: ${prose(text)}</p>`).join("\n")}
 <div id="rows" data-at="${Math.round(record.faults?.[0]?.fromMs ?? 0)}"><button id="earlier" hidden>Earlier</button><table><colgroup><col><col><col><col></colgroup><tbody></tbody></table><button id="later" hidden>Later</button></div>
 ${(record.logs ?? []).map(({ name, text }) => details(`Log of ${name}`, `<pre>${escapeXML(text)}</pre>`)).join("\n")}
+<h2>Over time</h2>
+<p class="note">The plots mark <span class="fault">faults</span>, <span class="step">steps</span> and the <span class="marker">first violation</span>. Drag to zoom, double-click to reset.<noscript> They need JavaScript.</noscript></p>
+${spans.length === 0 ? "" : details("Faults and steps", table(["Band", "From", "Until", "What", "Observed"], spans), spans.length <= openRowsMax)}
+${data.lanes.map(({ name }, index) => `<h3>${escapeXML(name)}</h3><div id="lane-${index}"></div>`).join("\n")}
 ${embed("data", data)}
 ${embed("timeline-data", timelineDataOf(record, verdict))}
 <script>${library}</script>
