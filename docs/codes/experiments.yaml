@@ -55,7 +55,7 @@ codes:
     meaning: A history shows no anomaly, but cannot rule one out. Its writes were not read back, a line is invalid, or the search for an order reached its limit.
     remedy: Read once more when standard input closes. In a register, write each value only once.
   bound-undecided:
-    example: the longest outage of the checks of probe home is 3.0 s to 5.0 s, and must be at most 4.0 s; an outage is known only to within the time between two of them
+    example: the longest outage of the checks of probe home is 3.0 s to 5.0 s, and must be at most 4.0 s; it may have begun or ended between two calls, so make them more often
     meaning: The best case meets the bound and the worst case does not. The message gives both, and says what is unknown.
     remedy: Make calls more often, and let a client keep trying every operation and flush each line. For blind time, use a quieter host or a lower rate. For a command in a pod, use a network probe.
   recovery-unproven:

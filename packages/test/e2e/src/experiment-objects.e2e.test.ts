@@ -265,11 +265,10 @@ describeLab("an experiment", () => {
         workload("Deployment", { ...own, paused: version === "2" }),
       ];
     };
-    const steps = [save("v2", ...held("2")), save("settings", settings("b"))].map((apply) => ({ at: 0, apply }));
+    const steps = [{ at: 0, apply: save("v2", ...held("2")) }];
     const manifests = [save("v1", settings("a"), ...held("1"))];
     const { stdout } = await run("held", { namespace: "held", manifests, steps, expect: { healedWithin: "10s" } });
     expect(stdout.match(/UNPROVEN: \w+ held\/app was changed during the run, but no pod got its new template/g)).toHaveLength(3);
-    expect(stdout).toContain("not checked: whether the pods read the changed configmap/app");
   });
 
   it("does not vouch for any kind of workload that a step has created and that never ran", async () => {

@@ -226,7 +226,6 @@ describeLab("experiments", () => {
     try {
       await lab.must(["-n", namespace, "run", "web", "--image=lenj.local/web:1"]);
       await lab.must(["-n", namespace, "expose", "pod", "web", "--port=80", "--target-port=8080"]);
-      await lab.must(["-n", namespace, "patch", "service", "web", '--patch={"spec":{"sessionAffinity":"ClientIP"}}']);
       const file = [
         `name: x\nduration: 1s\nnamespace: ${namespace}\nload: { requests: [{ service: web, perSecond: 5 }] }`,
         `probes: [{ name: full name, http: "http://web.${namespace}.svc.cluster.local/", every: 200ms }]`,
@@ -235,7 +234,6 @@ describeLab("experiments", () => {
       const { stdout } = await run("dns", file.join("\n"));
       expect(stdout).toMatch(/^healthy .*BROKEN: \d+ of \d+ requests to no-dns\/web failed/ms);
       expect(stdout).toMatch(/BROKEN: .*full name.*cluster DNS does not respond/);
-      expect(stdout).toContain("the other pods of Service no-dns/web (its sessionAffinity keeps all load on one at a time)");
     } finally {
       await lab.must(["delete", "namespace", namespace, "--wait=false"]);
     }
@@ -303,7 +301,7 @@ describeLab("experiments", () => {
         const file = `name: x\nduration: 1s\nnamespace: ${namespace}\nprobes: ${probes}\nfaults: [{ at: 0, ${fault}, for: 6s }]`;
         const { stdout } = await run("exec", file);
         expect(stdout).toContain(`${result}: x`);
-        expect(stdout.includes("have no known outcome")).toBe(result === "INCONCLUSIVE");
+        expect(stdout.includes("calls are unknown")).toBe(result === "INCONCLUSIVE");
       } finally {
         await lab.must(["delete", "namespace", namespace, "--wait=false"]);
       }

@@ -1,19 +1,19 @@
 import { compilePattern, matchText } from "./patterns.js";
 
 it.each([
-  ["^$", "", "yes"],
-  ["^$", "\n", "yes"],
-  ["^$", "a\nb\n", "no"],
-  ["^\\s*$", "a\r\nb\r\n", "no"],
-  ["^\\d*$", "error\n", "no"],
-  ["^(?!.*ERROR)", "ERROR\n", "no"],
-  ["^(?!.*ERROR)", "fine\nfine\n", "yes"],
-  ["^(?!.*ERROR).*$", "fine\nERROR\n", "weak"],
-  ["^$", "a\n\nb\n", "weak"],
-  ["^role:master$", "# Replication\r\nrole:master\r\n", "yes"],
-  ["ok\\n$", "ok\n", "yes"],
-  ["\\nb", "a\r\nb", "yes"],
-  ["C:\\\\App", "C:\\App", "yes"],
+  ["^$", "", true],
+  ["^$", "\n", true],
+  ["^$", "a\nb\n", false],
+  ["^\\s*$", "a\r\nb\r\n", false],
+  ["^\\d*$", "error\n", false],
+  ["^(?!.*ERROR)", "ERROR\n", false],
+  ["^(?!.*ERROR)", "fine\nfine\n", true],
+  ["^(?!.*ERROR).*$", "fine\nERROR\n", true],
+  ["^$", "a\n\nb\n", true],
+  ["^role:master$", "# Replication\r\nrole:master\r\n", true],
+  ["ok\\n$", "ok\n", true],
+  ["\\nb", "a\r\nb", true],
+  ["C:\\\\App", "C:\\App", true],
 ])("matches %j with %j: %s", (pattern, text, result) => expect(matchText(pattern, text)).toBe(result));
 
 it.each(["\\Aok\\z", "[[:digit:]]+", "^(?!.*\\x{45}RROR)", "\\pL", "[:word:]"])("refuses %s", (pattern) =>

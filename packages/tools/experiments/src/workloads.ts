@@ -164,16 +164,6 @@ export function withoutFalseCompletions(now: WorkloadObjects, signalled: Readonl
   return { ...now, pods: now.pods.map((pod) => (wasStopped(pod) ? { ...pod, status: { ...pod.status, phase: "Failed" } } : pod)) };
 }
 
-/** The pods outside Jobs that were Ready in `before`, and have succeeded since. They need not be Ready again. */
-export function completedSince(before: WorkloadObjects, now: WorkloadObjects): string[] {
-  const ready = new Set(before.pods.filter(isReady).map(({ metadata }) => metadata?.uid));
-  return now.pods
-    .filter(
-      (pod) => ready.has(pod.metadata?.uid) && pod.status?.phase === "Succeeded" && !isDeleted(pod) && controllerOf(pod)?.kind !== "Job",
-    )
-    .map((pod) => `pod ${objectName(pod)}`);
-}
-
 /** 0, SIGKILL and SIGTERM. */
 const orderlyExitCodes = [0, 137, 143];
 const hasCrashed = ({ lastState }: corev1.ContainerStatus): boolean =>

@@ -1,6 +1,6 @@
 // What the lab itself did during a run, and why containers are down, as entries of the timeline.
 
-import { podTarget } from "@lenj/faults";
+import { podTarget, scopeOf } from "@lenj/faults";
 import { isReaction, type LabClient, watchAPI } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { TimelineEntry } from "../record.js";
@@ -40,7 +40,7 @@ export async function watchLab(
   }
 }
 
-/** From the lab's events: the exits and starts of processes. `known` entries are left out. */
+/** From the lab's events: the exits and starts of processes, and the faults of others. `known` entries are left out. */
 export async function labEntries(
   lab: LabClient,
   sinceMs: number,
@@ -49,9 +49,10 @@ export async function labEntries(
 ): Promise<TimelineEntry[]> {
   const entries: TimelineEntry[] = [];
   const faults = known.filter(({ isFault, code }) => isFault || code === "fault-interrupted");
+  const isNear = (target: string): boolean => namespace === undefined || scopeOf(target) === "lab" || target.split("/")[1] === namespace;
   try {
     for await (const { timeMs, code, subject, text } of lab.events({ sinceMs }))
-      if (code?.startsWith("process-"))
+      if (code?.startsWith("process-") || (code === "fault-injected" && isNear(subject)))
         entries.push(inNamespace({ atMs: timeMs - sinceMs, subject, text, isFault: false, code }, namespace));
   } catch {
     // The lab has stopped, which the verdict reports.

@@ -14,15 +14,13 @@ import {
 import type { Bounds } from "../experiment.js";
 import { reasonsOf } from "../reasons.js";
 import type { ClientRecord, ExperimentRecord, Series } from "../record.js";
+import { type Affected, affectedOfClient } from "../report/impacts.js";
 import { isFailure } from "./calls.js";
 import { abridge, type Check, contextCount, decide, type Finding, type OperationRow } from "./findings.js";
-import type { Affected } from "./impacts.js";
-import { callsOf, connectionsOf, kindsOf, timeOf } from "./operations.js";
+import { callsOf, kindsOf, timeOf } from "./operations.js";
 import { JudgedSeries, type RequestFigures, type Watch } from "./series.js";
 
 const lostShownMax = 10;
-/** A client with more processes replaces them as it goes. */
-const membersMax = 16;
 
 export type KindFigures = Pick<RequestFigures, "name" | "requests" | "failed" | "longestOutageMs"> & { readonly lastError?: string };
 
@@ -80,30 +78,18 @@ export function judgeClient(
   const kinds = kindsOf(client, operations).flatMap(judgePart);
   const bounded = (kinds.length > 0 ? kinds : [whole]).flatMap((one) => [one.checkAvailability(bounds), one.checkOutage(bounds)]);
   const lost = lostOf(anomalies);
-  const processes = [...groupBy(operations, ({ process }) => process)];
-  const groups = [["", operations] as const, ...(processes.length > 1 && processes.length <= membersMax ? processes : [])];
-  const affected = groups.flatMap(([member, some]) =>
-    kindsOf(client, some)
-      .flatMap(judgePart)
-      .map(({ subject, series, cases }): Affected => {
-        const own = lost.filter(({ f, process }) => f === series.name && [process, ""].includes(member));
-        const lostMs = model === "set" && series.name === "add" ? own.map(({ completed }) => timeOf(completed, client)) : undefined;
-        return { subject, calls: cases[0], ...defined({ member: member || undefined, lostMs }) };
-      }),
-  );
-  const connections = judgePart({ name: "connect", calls: connectionsOf(client) });
   return {
     checks: [check, ...bounded, ...whole.checkLatency(bounds)],
-    affected: [...affected, ...connections.map(({ subject, cases }) => ({ subject, calls: cases[0] }))],
+    affected: affectedOfClient(client, operations, lost, watch.stoppedMs),
     figures: {
       ...whole.figures,
-      longestOutageMs: Math.max(0, ...kinds.map(({ outage }) => outage.tookMs)),
-      kinds: kinds.map(({ figures: { name, requests, failed, longestOutageMs }, cases }) => ({
+      longestOutageMs: Math.max(0, ...kinds.map(({ figures }) => figures.longestOutageMs)),
+      kinds: kinds.map(({ figures: { name, requests, failed, longestOutageMs }, observed }) => ({
         name,
         requests,
         failed,
         longestOutageMs,
-        ...defined({ lastError: cases[0].findLast(isFailure)?.error }),
+        ...defined({ lastError: observed.findLast(isFailure)?.error }),
       })),
       beforeLoad: operations.filter(({ invoked }) => timeOf(invoked, client) < 0).length,
       model,

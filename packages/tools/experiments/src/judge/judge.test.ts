@@ -1,10 +1,10 @@
 import { readPageAssets } from "../drivers/report-files.js";
 import { parseExperiment } from "../file/parse-experiment.js";
 import type { CounterCall, ExperimentRecord, History, WatchedChange, WatchRecord, WriteOutcome } from "../record.js";
+import { causesOf } from "../report/causes.js";
 import { compareRuns } from "../report/compare.js";
 import type { Outcome } from "../report/report.js";
 import { reportForms } from "../report/report-forms.js";
-import { causesOf } from "./causes.js";
 import { checkHistory } from "./check-history.js";
 import { judge } from "./judge.js";
 

@@ -11,11 +11,11 @@ import type { Bounds, Expectations } from "../experiment.js";
 import { describeProblem, isUndecided } from "../problems.js";
 import { type Reason, reasonsOf } from "../reasons.js";
 import type { BlindSpan, ExperimentRecord, FaultRecord, Series, Span, TimelineEntry } from "../record.js";
+import { causesOf } from "../report/causes.js";
+import { type Impact, measureImpacts } from "../report/impacts.js";
 import { BlindTime } from "./blind-time.js";
-import { causesOf } from "./causes.js";
 import { type ClientFigures, judgeClient } from "./clients.js";
 import { abridge, type Check, decide, type Finding, formatCases, type Measurement, nameOfCheck, seconds } from "./findings.js";
-import { type Impact, measureImpacts } from "./impacts.js";
 import { calmMs } from "./outages.js";
 import { checkFaults } from "./preconditions.js";
 import { JudgedSeries, type RequestFigures, type SeriesBounds, type Watch } from "./series.js";
@@ -104,14 +104,14 @@ export function judge(record: ExperimentRecord, expect: Expectations, isTimeUp: 
     violations,
     reasons,
     inconclusive: reasons.map(({ code, text }) => coded(code, text)),
-    notChecked: [...new Set(notCheckedOf(record, checks))],
+    notChecked: [...new Set(notCheckedOf(record, isWhole ? checks : []))],
     faultsInjected: record.faultsInjected,
     faults: faults.map(({ name, fromMs, untilMs, observed = [], earlyEnd, detail }) => {
       const hits = observed.reduce((sum, one) => sum + Number(one.hits), observed.length > 0 ? 0 : Number.NaN);
       return { name, fromMs, untilMs, ...defined({ hits: Number.isNaN(hits) ? undefined : hits, earlyEnd, detail }) };
     }),
     impacts: measureImpacts(faults, [
-      ...[...requests, ...probes].map(({ subject, cases }) => ({ subject, calls: cases[0] })),
+      ...[...requests, ...probes].map(({ subject, observed }) => ({ subject, calls: observed })),
       ...clients.flatMap(({ affected }) => affected),
       ...(history ? [{ subject: "API writes", calls: callsOfWrites(history) }] : []),
     ]),

@@ -91,7 +91,7 @@ describe("an unknown call", () => {
 
   it.each<[string, Partial<ExperimentRecord>, string]>([
     ["could not be made", { requests: seriesOf(during(10_000, 11_000, { error: "no pod", isUnobserved: true })) }, '"no pod"'],
-    ["was skipped", { requests: seriesOf(during(10_000, 10_050, { skipped: 3 })) }, "3 have no known outcome"],
+    ["was skipped", { requests: seriesOf(during(10_000, 10_050, { skipped: 3 })) }, "3 calls are unknown"],
     ["failed on a saturated host", { requests: seriesOf(during(10_000, 15_000)), blind: saturation }, "saturated for 11.0 s"],
     [
       "failed while a fault outlasted its time",

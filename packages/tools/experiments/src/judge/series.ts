@@ -12,10 +12,10 @@ export type SeriesBounds = Bounds & Pick<Expectations, "failedRequestsMax" | "fa
 export interface RequestFigures {
   readonly name: string;
   readonly requests: number;
+  /** This and the outage are as observed, also in blind time. */
   readonly failed: number;
-  /** The calls whose outcome is unknown. They are not among the failed ones. */
+  /** The calls that Lenj could not make, or whose result it could not see. */
   readonly unobserved?: number;
-  /** In the best case. */
   readonly longestOutageMs: number;
   readonly medianMs: number;
   readonly p99Ms: number;
@@ -28,6 +28,8 @@ export interface Watch {
   readonly countedUntilMs: number;
   readonly stoppedMs: number;
 }
+
+type Limit = Readonly<{ count: number; expected: string; rule: string }>;
 
 const unlimited = "no end";
 
@@ -48,29 +50,36 @@ export class JudgedSeries {
       .reduce((longest, one) => (one.tookMs > longest.tookMs ? one : longest), { tookMs: 0 });
   }
 
+  /** The calls with a result, whoever has caused it. */
+  get observed(): RequestRecord[] {
+    return this.series.calls.filter(({ isUnobserved }) => !isUnobserved);
+  }
+
   get figures(): RequestFigures {
-    const [calls] = this.cases;
-    const unobserved = calls.filter(({ isUnobserved }) => isUnobserved).length;
-    const timesMs = calls.flatMap((call) => (call.isUnobserved || (isFailure(call) && !call.isTimeout) ? [] : call.tookMs));
+    const [calls, requests] = [this.observed, this.cases[0].length];
+    const timesMs = calls.flatMap((call) => (isFailure(call) && !call.isTimeout ? [] : call.tookMs));
     return {
       name: this.series.name,
-      requests: calls.length,
+      requests,
       failed: calls.filter(isFailure).length,
-      ...(unobserved > 0 && { unobserved }),
-      longestOutageMs: this.outage.tookMs,
+      ...(calls.length < requests && { unobserved: requests - calls.length }),
+      longestOutageMs: findOutages(calls).reduce((longest, { first, untilMs }) => Math.max(longest, untilMs - first.atMs), 0),
       medianMs: percentileOf(timesMs, "p50") ?? 0,
       p99Ms: percentileOf(timesMs, "p99") ?? 0,
     };
   }
 
   checkAvailability(bounds: SeriesBounds): Check {
-    const [best, worst] = this.#map((calls) => {
+    const measure = (
+      calls: readonly RequestRecord[],
+    ): { total: number; failures: RequestRecord[]; percent: string; limit: Limit | undefined } => {
       const counted = calls.filter((call) => call.atMs <= this.watch.countedUntilMs || isFailure(call));
       const [total, failures] = [counted.length, counted.filter(isFailure)];
       // Rounded down, so that one failure never reads as 100%.
       const percent = `${Math.floor(((total - failures.length) * 10_000) / Math.max(1, total)) / 100}%`;
       return { total, failures, percent, limit: failureLimitOf(bounds, total) };
-    });
+    };
+    const [best, worst] = [measure(this.cases[0]), measure(this.cases[1])];
     const counts = formatCases([String(best.failures.length), String(worst.failures.length)]);
     const measured = best.total === 0 ? "no call" : `${formatCases([worst.percent, best.percent])} (${counts} of ${worst.total} failed)`;
     const { atMs = 0, error } = best.failures[0] ?? {};
@@ -122,12 +131,9 @@ export class JudgedSeries {
 
   /** Whether a bound on failures or on recovery is violated already, even if the rest of the `planned` calls succeed. */
   isBeyond(bounds: SeriesBounds, planned: number): boolean {
-    const { requests, failed, longestOutageMs } = this.figures;
-    return failed > Number(failureLimitOf(bounds, Math.max(planned, requests))?.count) || longestOutageMs > Number(bounds.recoveryMsMax);
-  }
-
-  #map<T>(measure: (calls: readonly RequestRecord[]) => T): Cases<T> {
-    return [measure(this.cases[0]), measure(this.cases[1])];
+    const [calls] = this.cases;
+    const limit = failureLimitOf(bounds, Math.max(planned, calls.length));
+    return calls.filter(isFailure).length > Number(limit?.count) || this.outage.tookMs > Number(bounds.recoveryMsMax);
   }
 
   #decide(
@@ -140,9 +146,9 @@ export class JudgedSeries {
     const findings = (): NonNullable<Check["findings"]> => [{ atMs, text, operations: callsAround(this.cases[0], atMs) }];
     const reasons = (): Reason[] => {
       const unknown = this.cases[1].filter(({ isUnobserved }) => isUnobserved);
-      const calls = unknown.slice(0, 1).map(({ error }) => `${unknown.length} have no known outcome, the first: ${JSON.stringify(error)}`);
-      const spacing = name === "longest outage" ? ["an outage is known only to within the time between two of them"] : [];
-      const causes = [...calls, ...spacing, ...this.watch.blind.describe()].map((cause) => `; ${cause}`).join("");
+      const example = `${unknown.length} calls are unknown or failed in blind time, the first with ${JSON.stringify(unknown[0]?.error)}`;
+      const spacing = name === "longest outage" ? ["it may have begun or ended between two calls, so make them more often"] : [];
+      const causes = [...(unknown.length > 0 ? [example] : spacing), ...this.watch.blind.describe()].map((cause) => `; ${cause}`).join("");
       return [{ code: "bound-undecided", text: `the ${name} of the ${this.about} is ${measured}, and must be ${expected}${causes}` }];
     };
     return decide({ subject: this.subject, name, measured }, expected !== undefined && { expected, isMet, findings, reasons });
@@ -153,7 +159,7 @@ const percentileOf = (timesMs: readonly number[], name: Percentile): number | un
   Float64Array.from(timesMs).sort()[Math.floor((timesMs.length * Number(name.slice(1))) / 100)];
 
 /** The strictest of the bounds on failures, among `total` calls. */
-function failureLimitOf(bounds: SeriesBounds, total: number): { count: number; expected: string; rule: string } | undefined {
+function failureLimitOf(bounds: SeriesBounds, total: number): Limit | undefined {
   const { failedRequestsMax: count, failedRequestsPercentMax: percent, availabilityPercentMin: available } = bounds;
   // 100 - 99.9 is just below 0.1.
   const share = (part: number): number => Math.floor((total * part) / 100 + 1e-6);

@@ -1,9 +1,9 @@
 // An experiment's outcome as one HTML file that loads nothing. Only the plots and the timeline need JavaScript. Pure.
 
 import { type OperationRow, seconds } from "../judge/findings.js";
-import type { Impact } from "../judge/impacts.js";
 import type { Violation } from "../judge/judge.js";
 import type { TimelineEntry } from "../record.js";
+import type { Impact } from "./impacts.js";
 import { plotDataOf, spansOf } from "./plot-data.js";
 import { escapeXML, type Outcome, subjectOf } from "./report.js";
 import { rowKinds, timelineDataOf } from "./timeline-data.js";
@@ -37,7 +37,7 @@ export function formatPage(outcome: Outcome, readAssets: () => PageAssets): stri
           `<p>${escapeXML(lostWrites.map(({ key, value }) => `${key && `${key}=`}${JSON.stringify(value)}`).join(", "))}</p>`,
         ),
   );
-  const impactTitles = ["Fault", "Load", "Last success before", "First success after", "Outage", "Failed calls", "Lost writes"];
+  const impactTitles = ["Fault", "Load", "Last success before", "First success after", "Outage, at most", "Failed calls", "Lost writes"];
   const impacts = verdict.impacts.map(formatImpact);
   const watched = record.stoppedMs === undefined ? "" : `, and the load at ${seconds(record.stoppedMs)}`;
   const filters = rowKinds.map((kind) => `<label><input type="checkbox" name="${kind}" checked> ${kind}</label>`);

@@ -39,10 +39,12 @@ export function plotDataOf(record: Progress, violationAtMs?: number): PlotData {
   const { requests, probes = [], clients = [], history, endedMs, stoppedMs = Number.POSITIVE_INFINITY } = record;
   const all: Series[] = [
     ...clients.flatMap((client) =>
-      kindsOf(client, parseHistory(client.lines, client.model).operations).map(({ name, calls }) => ({
-        name: `Client ${client.name}: ${name}`,
-        calls: calls.filter(({ atMs }) => atMs >= 0 && atMs < stoppedMs),
-      })).filter(({ calls }) => calls.length > 0),
+      kindsOf(client, parseHistory(client.lines, client.model).operations)
+        .map(({ name, calls }) => ({
+          name: `Client ${client.name}: ${name}`,
+          calls: calls.filter(({ atMs }) => atMs >= 0 && atMs < stoppedMs),
+        }))
+        .filter(({ calls }) => calls.length > 0),
     ),
     ...requests.map(({ name, calls }) => ({ name: `Requests to ${name}`, calls })),
     ...probes.map(({ name, calls }) => ({ name: `Probe ${name}`, calls })),

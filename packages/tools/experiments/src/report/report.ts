@@ -4,10 +4,10 @@ import { plural } from "@lenj/base";
 import type { Experiment } from "../experiment.js";
 import type { ClientFigures, KindFigures } from "../judge/clients.js";
 import { abridge, type OperationRow, seconds } from "../judge/findings.js";
-import type { Impact } from "../judge/impacts.js";
 import type { Verdict, Violation } from "../judge/judge.js";
 import type { RequestFigures } from "../judge/series.js";
 import type { ExperimentRecord, Span, TimelineEntry } from "../record.js";
+import type { Impact } from "./impacts.js";
 
 export interface Outcome {
   readonly experiment: Experiment;
@@ -62,7 +62,7 @@ function formatImpact(impact: Impact): string[] {
   const outage =
     outageMs === undefined
       ? `no recovery since ${seconds(lastSuccessMs)}`
-      : `out for ${seconds(outageMs)}, from ${seconds(lastSuccessMs)} to ${seconds(firstSuccessMs)}`;
+      : `out for at most ${seconds(outageMs)}, from ${seconds(lastSuccessMs)} to ${seconds(firstSuccessMs)}`;
   const effects = [...(outageMs === 0 ? [] : [outage]), ...(lostWrites === 0 ? [] : [plural(lostWrites, "lost write")])];
   return effects.length === 0 ? [] : [`after ${fault} at ${seconds(faultMs)}: ${subjectOf(impact)}: ${effects.join("; ")}`];
 }

@@ -14,10 +14,6 @@ const changeMsMax = 60_000;
 
 const repositoryOf = (image = ""): string => image.replace(/(:[^:/@]+)?(@.*)?$/, "");
 
-/** Whether the JSON of a pod template refers to an object such as "secret/tls". */
-const mentions = (template: string, object: string): boolean =>
-  ["name", "secretName"].some((key) => template.includes(`"${key}":"${object.split("/")[1]}"`));
-
 /** The arguments of `kubectl set image`. A sidecar keeps its image. */
 async function assignmentsOf(image: string, readWorkload: () => Promise<string>): Promise<string[]> {
   if (image.includes("=")) return [image];
@@ -31,12 +27,8 @@ export class Actions {
   readonly applied = new Set<string>();
   /** The Chaos Mesh resources in those files, which the run does not follow. */
   readonly chaos = new Set<string>();
-  /** The ConfigMaps and Secrets that were changed with no later rollout of a workload that names them. */
-  readonly configured = new Set<string>();
   /** Whether a drain has evicted a pod, of the experiment's namespace if it has one. */
   hasEvicted = false;
-  /** The rollouts whose template another change replaced before they had finished. */
-  readonly superseded = new Set<Action>();
   readonly #cordoned = new Set<string>();
   readonly #applies: Promise<unknown>[] = [];
   readonly #changes: SessionChanges;
@@ -73,7 +65,6 @@ export class Actions {
     const applied = await applying;
     for (const uid of applied.uids) this.applied.add(uid);
     for (const name of applied.chaos ?? []) this.chaos.add(name);
-    for (const name of applied.configured ?? []) this.configured.add(name);
     return applied;
   }
 
@@ -124,21 +115,16 @@ export class Actions {
       }
       case "rollout": {
         const { workload, image } = action;
-        const configured = [...this.configured];
         const args =
           image === undefined
             ? ["rollout", "restart", workload]
             : ["set", "image", workload, ...(await assignmentsOf(image, () => kubectl("get", workload, "--output=json")))];
         if ((await this.#change(workload, namespace, args)) === "" && image !== undefined)
           throw new Error(`${workload} already has the image ${image}`);
-        const readTemplate = (): Promise<string> => kubectl("get", workload, "--output=jsonpath={.spec.template}");
-        const template = await readTemplate();
-        for (const name of configured) if (mentions(template, name)) this.configured.delete(name);
         const output = await kubectl("rollout", "status", workload).catch((cause: Error) => {
           if (!cause.message.includes("only available for RollingUpdate")) throw cause;
           throw new Error(`${workload} has the strategy OnDelete. Change it and delete its pods in a \`run\` step.`, { cause });
         });
-        if ((await readTemplate()) !== template) this.superseded.add(action);
         return /complete: 0 new pods/.test(output) ? `the partition of ${workload} lets no pod be replaced` : undefined;
       }
       case "scale": {

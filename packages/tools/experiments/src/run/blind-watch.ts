@@ -4,8 +4,8 @@ import type { BlindSpan } from "../record.js";
 import type { RunPorts } from "./ports.js";
 import { repeat, withDeadline } from "./waiting.js";
 
-const [beatMs, lateMsMin] = [20, 10];
-const [pingEveryMs, pingMsMax, pingTimeoutMs] = [250, 50, 1_000];
+const [beatMs, lateMsMin] = [20, 25];
+const [pingEveryMs, pingMsMax, pingTimeoutMs] = [250, 100, 1_000];
 /** The host is saturated while nearly all of so many samples find more runnable tasks for each CPU. Pods that start cause shorter bursts. */
 const [tasksMax, samplesCount, shareMin] = [3, 50, 0.9];
 const sampleEveryMs = 100;
@@ -46,10 +46,9 @@ export class BlindWatch {
     for (const timer of this.#timers) timer.cancel();
   }
 
-  /** The stall may have begun just after the previous beat. */
   #onBeat(): void {
     const untilMs = this.nowMs();
-    if (untilMs - this.#dueMs >= lateMsMin) this.#delays.push({ cause: "stall", fromMs: this.#dueMs - beatMs, untilMs });
+    if (untilMs - this.#dueMs >= lateMsMin) this.#delays.push({ cause: "stall", fromMs: this.#dueMs, untilMs });
     this.#dueMs = untilMs + beatMs;
   }
 

@@ -49,7 +49,7 @@ it.each([
   const { checks } = checksWith({ run: () => Promise.reject(errors.shift()) });
   const check = { type: "run", argv: ["x"], in: place, timeoutMs: 1 };
   while (errors.length > 0) await expect(checks.perform(check as never, signal)).rejects.toThrow("exit code");
-  expect(checks.describeBlindChecks()).toHaveLength(count);
+  expect(checks.describeUnusable()).toHaveLength(count);
 });
 
 it.each([
@@ -66,7 +66,7 @@ it.each([
   await expect(checks.perform(check as never, signal)).rejects.toThrow();
   expect(
     checks
-      .describeBlindChecks()
+      .describeUnusable()
       .map(({ text }) => text)
       .join(),
   ).toMatch(expected);
@@ -77,15 +77,15 @@ it.each([
   ["size(objects) <= 3 && objects.all(o, has(o.data))", "unobserved"],
   ["objects.filter(o, !has(o.spec)).all(o, has(o.data))", "unobserved"],
   ["size(objects) > 0 && objects.all(o, has(o.data))", "failed"],
-  ["size(objects) == 0 || objects.all(o, has(o.data))", "noted"],
-  ["!objects.exists(o, has(o.spec))", "noted"],
+  ["size(objects) == 0 || objects.all(o, has(o.data))", "passed"],
+  ["!objects.exists(o, has(o.spec))", "passed"],
 ])("%s is %s while its objects are gone", async (expression, expected) => {
   const lists = [[{ data: {} }], [], [{ data: {} }]];
   const { checks } = checksWith({ client: { list: async () => ({ items: lists.shift() }) }, discover: async () => [{ kind: "Secret" }] });
   const check = { type: "cel", resource: "secret", expression, timeoutMs: 1 };
   const perform = () =>
     checks.perform(check as never, signal).then(
-      () => (checks.describeUnmatchedSelections().length > 0 ? "noted" : "passed"),
+      () => "passed",
       (error) => (error instanceof UnobservedError ? "unobserved" : "failed"),
     );
   expect([await perform(), await perform()]).toEqual(["passed", expected]);
@@ -116,7 +116,7 @@ it.each([
 ])("%s on a list that is always empty is blind: %s", async (expression, isBlind) => {
   const { checks } = checksWith({ client: { list: async () => ({ items: [] }) }, discover: async () => [{ kind: "Pod" }] });
   await checks.perform({ type: "cel", resource: "pod", expression, timeoutMs: 1 } as never, signal);
-  expect([checks.describeBlindChecks().length, checks.describeUnmatchedSelections().length]).toEqual(isBlind ? [1, 0] : [0, 1]);
+  expect(checks.describeUnusable()).toHaveLength(Number(isBlind));
 });
 
 it.each([
@@ -127,7 +127,7 @@ it.each([
   await expect(
     checks.perform({ type: "metric", url: "http://web/", series: "errors", timeoutMs: 1, ...range } as never, signal),
   ).rejects.toThrow("has no sample");
-  expect(checks.describeBlindChecks()).toHaveLength(count);
+  expect(checks.describeUnusable()).toHaveLength(count);
 });
 
 it("knows the Jobs that a probe has evaluated, and not those of a condition", async () => {

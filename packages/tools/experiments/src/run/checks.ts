@@ -17,7 +17,7 @@ import { matchText } from "../patterns.js";
 import { type Reason, reasonsOf } from "../reasons.js";
 import { hasExited, isStartFailure, runInPod, UnobservedError } from "./pod-checks.js";
 import type { RunPorts } from "./ports.js";
-import { addressOfCheck, addressOfURL, checkStatus, type HTTPRequest, isLoopback } from "./requests.js";
+import { addressOfCheck, addressOfURL, checkStatus, type HTTPRequest, isLoopback, StatusError } from "./requests.js";
 import { findCause, TimeoutError, withTimeout } from "./waiting.js";
 
 const quotedLengthMax = 100;
@@ -31,21 +31,10 @@ export class SlowPatternError extends UnobservedError {}
 export class Checks {
   /** Why an address may never respond to the run, although its service is sound. */
   obstacle: string | undefined;
-  /** By address. */
-  readonly #hasResponded = new Map<string, boolean>();
   #served: readonly ServedResource[] = [];
+  /** Why a check has never said anything about its service. Undefined once it has. */
+  readonly #unusable = new Map<Check, string | undefined>();
   readonly #hasSeenObjects = new Map<Check<"cel">, boolean>();
-  /** Those that passed after their objects had vanished. */
-  readonly #passedEmpty = new Set<Check<"cel">>();
-  /** Undefined once the command has run. */
-  readonly #startFailures = new Map<Check<"run">, string | undefined>();
-  /** Undefined once the expression has held. */
-  readonly #mismatches = new Map<Check<"cel">, string | undefined>();
-  readonly #hasSeenSamples = new Map<Check<"metric" | "promql">, boolean>();
-  /** Until the check passes. */
-  readonly #unreadable = new Map<Check, string>();
-  /** By pattern. */
-  readonly #weakMatches = new Map<string, string>();
   /** By pattern. They are not tried again. */
   readonly #slowPatterns = new Map<string, string>();
   /** The UIDs of the Jobs that each expression was evaluated on. */
@@ -76,17 +65,17 @@ export class Checks {
     try {
       if (check.type === "metric") await this.#checkMetric(check, signal);
       else await withTimeout(this.ports.clock, check.timeoutMs, signal, (own) => this.#perform(check, own));
-      this.#hasResponded.set(address, true);
-      this.#unreadable.delete(check);
+      this.#accept(check);
     } catch (error) {
       if (error instanceof UnreadableError) {
-        this.#unreadable.set(check, `a ${check.type} check could not be evaluated: ${error.message}`);
+        this.#doubt(check, `a ${check.type} check could not be evaluated: ${error.message}`);
         throw new UnobservedError(error.message);
       }
-      if (this.obstacle === undefined || isLoopback(address) || this.#hasResponded.get(address)) throw error;
-      if (!(error instanceof TimeoutError)) throw error;
-      this.#hasResponded.set(address, false);
-      throw new UnobservedError(error.message, { cause: error });
+      if (error instanceof StatusError) this.#accept(check);
+      const mayBeBlocked = this.obstacle !== undefined && !isLoopback(address) && error instanceof TimeoutError;
+      throw mayBeBlocked && this.#doubt(check, `${address} never responded. ${this.obstacle}`)
+        ? new UnobservedError(error.message, { cause: error })
+        : error;
     }
   }
 
@@ -100,50 +89,33 @@ export class Checks {
     return new Set(probes.flatMap(({ check }) => [...(this.#seenJobs.get(check) ?? [])]));
   }
 
-  /** Of the checks whose command could not start, whose expression does not fit, whose address may be blocked, or whose list was empty. */
-  describeBlindChecks(): Reason[] {
-    const unstarted = [...this.#startFailures.values()].flatMap((reason) =>
-      reason ? `a check could not start its command: ${reason}` : [],
-    );
-    const empty = this.#emptyChecks
-      .filter(({ expression }) => !demandsEmptiness(expression))
-      .map((check) => `a check saw no ${describeSelection(check)}: \`${check.expression}\``);
-    const silent = [...this.#hasResponded].flatMap(([address, has]) => (has ? [] : `${address} never responded. ${this.obstacle}`));
-    const mismatched = [...this.#mismatches].flatMap(([{ expression }, reason]) =>
-      reason ? `the expression \`${expression}\` could not be evaluated: ${reason}` : [],
-    );
-    const absent = [...this.#hasSeenSamples].flatMap(([check, has]) =>
-      has ? [] : `${check.type === "metric" ? check.series : check.query} never had a sample. Check its name and labels.`,
+  describeUnusable(): Reason[] {
+    const empty = [...this.#hasSeenObjects].flatMap(([check, hasSeen]) =>
+      hasSeen || demandsEmptiness(check.expression) ? [] : `a check saw no ${describeSelection(check)}: \`${check.expression}\``,
     );
     return [
-      ...reasonsOf("check-unusable", [...unstarted, ...absent, ...this.#unreadable.values(), ...mismatched, ...empty, ...silent]),
+      ...reasonsOf("check-unusable", [...[...this.#unusable.values()].flatMap((reason) => reason ?? []), ...empty]),
       ...reasonsOf("slow-pattern", [...this.#slowPatterns.values()]),
     ];
   }
 
-  /** Of the checks that ask for an empty list and never saw another, as with a wrong selector, or that accepted an empty one or a weak match. */
-  describeUnmatchedSelections(): string[] {
-    const unmatched = this.#emptyChecks
-      .filter(({ expression }) => demandsEmptiness(expression))
-      .map((check) => `whether a check for no ${describeSelection(check)} can fail (it never saw one)`);
-    const accepted = [...this.#passedEmpty].map(
-      (check) => `that there were no ${describeSelection(check)} at times (\`${check.expression}\` holds then)`,
-    );
-    return [...unmatched, ...accepted, ...this.#weakMatches.values()];
+  #accept(check: Check): void {
+    this.#unusable.set(check, undefined);
   }
 
-  get #emptyChecks(): Check<"cel">[] {
-    return [...this.#hasSeenObjects].flatMap(([check, hasSeen]) => (hasSeen ? [] : check));
+  /** False if the check has worked before. Then the fault is the service's. */
+  #doubt(check: Check, reason: string): boolean {
+    if (this.#unusable.has(check) && this.#unusable.get(check) === undefined) return false;
+    this.#unusable.set(check, reason);
+    return true;
   }
 
   /** Many programs export a counter only once it is above 0. */
-  #checkSamples(name: string, values: readonly number[], range: Check<"metric" | "promql">): void {
-    if (values.length > 0) this.#hasSeenSamples.set(range, true);
-    if (this.#hasSeenSamples.get(range) || Number(range.min) > 0) checkRange(name, values, range);
-    else {
-      this.#hasSeenSamples.set(range, false);
+  #checkSamples(name: string, values: readonly number[], check: Check<"metric" | "promql">): void {
+    if (values.length === 0 && !(Number(check.min) > 0) && this.#doubt(check, `${name} never had a sample. Check its name and labels.`))
       throw new UnobservedError(`${name} has no sample`);
-    }
+    this.#accept(check);
+    checkRange(name, values, check);
   }
 
   #checkText(what: string, text: string, pattern: string | undefined): void {
@@ -153,15 +125,10 @@ export class Checks {
     const match = this.#slowPatterns.has(pattern) ? undefined : runWithin(matchMsMax, () => matchText(pattern, text));
     if (match === undefined) {
       const message = `the pattern ${pattern} took over ${matchMsMax / 1_000} s on ${quoted}. Remove nested repetitions from it.`;
-      throw new SlowPatternError(
-        coded(
-          "slow-pattern",
-          getOrInsert(this.#slowPatterns, pattern, () => message),
-        ),
-      );
+      const first = getOrInsert(this.#slowPatterns, pattern, () => message);
+      throw new SlowPatternError(coded("slow-pattern", first));
     }
-    if (match === "no") throw new Error(`${quoted} does not match ${pattern}`);
-    if (match === "weak") this.#weakMatches.set(pattern, `the lines of ${quoted} that do not match ${pattern} (one line is enough)`);
+    if (!match) throw new Error(`${quoted} does not match ${pattern}`);
   }
 
   /** A command that has never started says nothing about the service. */
@@ -171,21 +138,18 @@ export class Checks {
       const output = await (check.in === undefined
         ? withTimeout(ports.clock, check.timeoutMs, signal, (own) => ports.run(check, own))
         : runInPod(check, ports, signal));
-      this.#startFailures.set(check, undefined);
+      this.#accept(check);
       return output;
     } catch (error) {
       if (!(error instanceof Error)) throw error;
-      const hasStarted = this.#startFailures.has(check) && this.#startFailures.get(check) === undefined;
-      if (!hasStarted && hasExited(error, check.in)) this.#startFailures.set(check, undefined);
-      if (hasStarted || !isStartFailure(error)) throw error;
-      this.#startFailures.set(check, error.message);
+      if (hasExited(error, check.in)) this.#accept(check);
+      if (!isStartFailure(error) || !this.#doubt(check, `a check could not start its command: ${error.message}`)) throw error;
       throw new UnobservedError(error.message, { cause: error });
     }
   }
 
   async #fetchBody(request: HTTPRequest & Pick<Check, "namespace">, signal: AbortSignal, statuses?: readonly number[]): Promise<string> {
     const { status, body } = await this.ports.network.request(addressOfURL(request.url), request.namespace, request, signal);
-    this.#hasResponded.set(addressOfURL(request.url), true);
     checkStatus(status, statuses);
     return body;
   }
@@ -254,25 +218,23 @@ export class Checks {
     const hasVanished = items.length === 0 && this.#hasSeenObjects.get(check) === true;
     if (!hasVanished) this.#hasSeenObjects.set(check, items.length > 0);
     this.#test(check, "objects", items.map(filled));
-    if (!hasVanished || demandsEmptiness(check.expression)) return;
-    if (needsObjects(check.expression))
+    if (hasVanished && needsObjects(check.expression))
       throw new UnobservedError(
         `there were no ${describeSelection(check)}. Begin the expression with \`size(objects) > 0 &&\` if that is an outage, or else with \`size(objects) == 0 ||\``,
       );
-    this.#passedEmpty.add(check);
   }
 
   /** An expression that has never fitted its object says nothing about it. */
   #test(check: Check<"cel">, variable: "object" | "objects", value: unknown): void {
     try {
       compileCondition(check.expression, variable)(value);
-      this.#mismatches.set(check, undefined);
+      this.#accept(check);
     } catch (error) {
-      const hasHeld = this.#mismatches.has(check) && this.#mismatches.get(check) === undefined;
-      if (!(error instanceof (hasHeld ? OmissionError : MismatchError))) throw error;
-      const hint = error instanceof OmissionError ? "" : " If a field may be absent, test it with has().";
-      if (!hasHeld) this.#mismatches.set(check, error.message + hint);
-      throw new UnobservedError(error.message);
+      if (!(error instanceof MismatchError)) throw error;
+      const isOmitted = error instanceof OmissionError;
+      const hint = isOmitted ? "" : " If a field may be absent, test it with has().";
+      const isUnfit = this.#doubt(check, `the expression \`${check.expression}\` could not be evaluated: ${error.message}${hint}`);
+      throw isUnfit || isOmitted ? new UnobservedError(error.message) : error;
     }
   }
 

@@ -48,17 +48,17 @@ it.each([
 });
 
 it.each([
-  [6_000, {}, 0, 0],
-  [7_100, {}, 1, 0],
-  [2_000, {}, 1, 0],
-  [6_900, { forMs: 1_000, faults: [{ type: "pause" }], path: [] }, 1, 0],
-  [7_100, { atMs: 7_000 }, 0, 0],
-  [7_100, { when: {} }, 0, 0],
-  [7_100, { faults: [], path: ["random"] }, 0, 1],
-])("an entry that begins at %d with %j leaves %d overlaps unproven, and %d not checked", (fromMs, more, ...expected) => {
-  const { unproven, notChecked } = findLostOverlaps([
+  [6_000, {}, 0],
+  [7_100, {}, 1],
+  [2_000, {}, 1],
+  [6_900, { forMs: 1_000, faults: [{ type: "pause" }], path: [] }, 1],
+  [7_100, { atMs: 7_000 }, 0],
+  [7_100, { when: {} }, 0],
+  [7_100, { faults: [], path: ["random"] }, 0],
+])("an entry that begins at %d with %j loses %d overlaps", (fromMs, more, expected) => {
+  const lost = findLostOverlaps([
     { entry: { atMs: 4_000, forMs: 3_000, faults: [{ type: "pause" }], path: [] }, span: { fromMs: 4_000, untilMs: 7_000 } },
     { entry: { atMs: 5_000, ...more }, span: { fromMs, untilMs: fromMs + 1_000 } },
   ] as never);
-  expect([unproven.length, notChecked.length]).toEqual(expected);
+  expect(lost).toHaveLength(expected);
 });

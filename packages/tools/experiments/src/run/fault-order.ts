@@ -82,9 +82,9 @@ const isSteady = (one: Happened): one is HappenedFault =>
   isFault(one.entry) && one.entry.faults.some(isLasting) && (one.entry.until ?? one.span.earlyEnd) === undefined;
 
 /** The entries that were planned to begin during a fault, and missed it. `all` is in the planned order. Chance demands no overlap. */
-export function findLostOverlaps(all: readonly Happened[]): { unproven: string[]; notChecked: string[] } {
+export function findLostOverlaps(all: readonly Happened[]): string[] {
   const timed = all.filter(({ entry }) => entry.when === undefined);
-  const found = { unproven: [] as string[], notChecked: [] as string[] };
+  const found: string[] = [];
   const isOptional = (entry: Entry): boolean => isFault(entry) && (entry.path[0] === "random" || entry.isRepeated === true);
   const timeOf = ({ name, fromMs, untilMs }: Span): string => `"${name}" (${seconds(fromMs)} to ${seconds(untilMs)})`;
   for (const [at, first] of timed.entries()) {
@@ -94,11 +94,8 @@ export function findLostOverlaps(all: readonly Happened[]): { unproven: string[]
     for (let next = at + 1, later = timed[next]; later !== undefined && later.entry.atMs < endMs; later = timed[++next]) {
       const plannedMs = isSteady(later) ? Math.min(endMs, plannedEndOf(later)) - later.entry.atMs : 0;
       const overlapMs = Math.min(span.untilMs, later.span.untilMs) - Math.max(span.fromMs, later.span.fromMs);
-      if (overlapMs >= overlapShareMin * plannedMs) continue;
-      if (isOptional(entry) || isOptional(later.entry) || entry.allow?.includes("early-end"))
-        found.notChecked.push(`${timeOf(later.span)} together with ${timeOf(span)}`);
-      else
-        found.unproven.push(
+      if (overlapMs < overlapShareMin * plannedMs && !isOptional(entry) && !isOptional(later.entry) && !entry.allow?.includes("early-end"))
+        found.push(
           `${timeOf(later.span)} was planned to overlap with the fault ${timeOf(span)}, but one of them was late. Plan a longer overlap, or give that fault \`allow: early-end\`.`,
         );
     }

@@ -1,4 +1,4 @@
-import { judgeHiddenPeers } from "./hidden-peers.js";
+import { findHiddenPeers } from "./hidden-peers.js";
 
 it.each([
   [{}, true, 1],
@@ -7,14 +7,14 @@ it.each([
   [{ from: "pod/other/edge" }, true, 1],
   [{ from: "0.0.0.0/0" }, true, 0],
   [{}, false, 0],
-])("a partition %j beside a pod with hostNetwork %s has %d notes", (peers, hostNetwork, count) => {
+])("a partition %j beside a pod with hostNetwork %s has %d doubts", (peers, hostNetwork, count) => {
   const pods = [
     { metadata: { namespace: "other", name: "edge" }, spec: { hostNetwork, nodeName: "node-1", containers: [] } },
     { metadata: { namespace: "a", name: "b" }, spec: { nodeName: "node-1", containers: [] } },
     { metadata: { namespace: "a", name: "far" }, spec: { nodeName: "node-2", containers: [] } },
   ];
   const injected = [{ type: "partition", target: "pod/a/b", ...peers }] as const;
-  expect(judgeHiddenPeers({ injected, masked: [] }, { pods, services: [] }).notChecked).toHaveLength(count);
+  expect(findHiddenPeers(injected, { pods, services: [] })).toHaveLength(count);
 });
 
 test.each([
@@ -31,12 +31,5 @@ test.each([
     spec: { type: type as "NodePort", selector: { name } },
   }));
   const injected = [{ type: "partition", target: "pod/n/a", from }] as const;
-  expect(judgeHiddenPeers({ injected, masked: [] }, { pods, services })).toEqual({
-    unproven: [],
-    notChecked: paths.map((path) => expect.stringContaining(path)),
-  });
-  expect(judgeHiddenPeers({ injected, masked: injected }, { pods, services })).toEqual({
-    unproven: paths.slice(0, 1).map(() => expect.stringMatching(paths.join(".*"))),
-    notChecked: [],
-  });
+  expect(findHiddenPeers(injected, { pods, services })).toEqual(paths.slice(0, 1).map(() => expect.stringMatching(paths.join(".*"))));
 });

@@ -11,29 +11,15 @@ interface Objects {
   readonly services: readonly corev1.Service[] | undefined;
 }
 
-export const hasPeers = (fault: Fault): fault is Fault & { from: string } =>
+const hasPeers = (fault: Fault): fault is Fault & { from: string } =>
   scopeOf(fault.target) === "pod" && "from" in fault && !/\/0(,|$)/.test(fault.from);
 
-/** `masked` are those of `injected` for which the lab has counted such packets. */
-export function judgeHiddenPeers(
-  { injected, masked }: Record<"injected" | "masked", readonly Fault[]>,
-  objects: Objects,
-): Record<"unproven" | "notChecked", string[]> {
-  const pathsOf = (faults: readonly Fault[]): string[] => [
-    ...new Set([...hostNetworkClients(faults, objects), ...masqueradedPaths(faults, objects)]),
-  ];
-  const used = pathsOf(masked);
+/** `masked` are the faults for which the lab has counted such packets. */
+export function findHiddenPeers(masked: readonly Fault[], objects: Objects): string[] {
+  const paths = abridge([...new Set([...hostNetworkClients(masked, objects), ...masqueradedPaths(masked, objects)])], 3).join(", or ");
   const names = abridge([...new Set(masked.map(({ type, target }) => `${type} of ${target}`))], 3).join(", ");
   const remedy = "Connect through a cluster IP. If no peer uses that path, add `allow: no-hits`.";
-  return {
-    unproven:
-      used.length === 0
-        ? []
-        : [`the ${names} spared packets with a node's address, which may have been a peer's ${abridge(used, 3).join(", or ")}. ${remedy}`],
-    notChecked: abridge(pathsOf(injected).filter((path) => !used.includes(path))).map(
-      (path) => `${path} (it has a node's address, so it can bypass a network fault)`,
-    ),
-  };
+  return paths === "" ? [] : [`the ${names} spared packets with a node's address, which may have been a peer's ${paths}. ${remedy}`];
 }
 
 /** A fault cannot tell these connections from the kubelet's probes. */

@@ -1,5 +1,5 @@
 import { ManualClock } from "@lenj/base";
-import { watchLatePods } from "./late-pods.js";
+import { watchLatePeers } from "./late-pods.js";
 
 it.each([
   ["a scale-up", {}, ["a", "a b", "a b"], "b"],
@@ -16,7 +16,7 @@ it.each([
     selectPods: async () => answers.shift() ?? [],
     faults: async () => [{ newPeers: /replacement|overlap/.test(what) ? "b" : undefined }],
   };
-  const finish = watchLatePods({ peers: { selector: "x", ...more } }, [{ type: "partition", target: "t", from: "a" }], ["1"], {
+  const finish = watchLatePeers({ peers: { selector: "x", ...more } }, [{ type: "partition", target: "t", from: "a" }], ["1"], {
     lab,
     clock,
   } as never);
@@ -24,13 +24,10 @@ it.each([
     await new Promise((resolve) => setImmediate(resolve));
     clock.advance(1_000);
   }
-  expect(finish()).toEqual({
-    targets: "",
-    peers: expected,
-  });
+  expect(finish()).toBe(expected);
 });
 
-it("finds the late targets and peers of a Chaos Mesh resource", async () => {
+it("finds the late peers of a Chaos Mesh resource", async () => {
   const [clock, names] = [new ManualClock(), ["a1", "b1"]];
   const list = async (_: unknown, { labelSelector }: { labelSelector: string }) => ({
     items: names
@@ -38,7 +35,7 @@ it("finds the late targets and peers of a Chaos Mesh resource", async () => {
       .map((name) => ({ metadata: { namespace: "n", name }, status: { phase: "Running" } })),
   });
   const [selection, peers] = ["a", "b"].map((labelSelector) => ({ mode: "all", selector: { labelSelector } }));
-  const finish = watchLatePods(
+  const finish = watchLatePeers(
     { chaos: { namespace: "n", selection, peers } } as never,
     [{ type: "partition", target: "pod/n/a1", from: "pod/n/b1" }],
     [],
@@ -46,5 +43,5 @@ it("finds the late targets and peers of a Chaos Mesh resource", async () => {
   );
   names.push("a2", "b2");
   for (let second = 0; second < 4; second++) await new Promise(setImmediate).then(() => clock.advance(1_000));
-  expect(finish()).toMatchObject({ targets: "pod/n/a2", peers: "pod/n/b2" });
+  expect(finish()).toBe("pod/n/b2");
 });

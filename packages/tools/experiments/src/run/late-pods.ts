@@ -1,4 +1,4 @@
-// A fault's pods are selected once. This notices further pods that match its selectors while it lasts, as after a scale-up or in a rollout.
+// A fault's pods are selected once. This notices the pods that it should have covered, and that run while it lasts.
 import { singleFlight } from "@lenj/base";
 import { type Chaos, listMatchingPods } from "@lenj/chaos-mesh";
 import { objectName } from "@lenj/client";
@@ -18,8 +18,8 @@ type Ports = Pick<RunPorts, "lab" | "client" | "clock">;
 type Lister = () => Promise<readonly string[] | undefined>;
 
 /** These two are undefined unless the selection takes all pods that match. */
-function listerOf(selection: PodSelection | undefined, pick: string, { lab }: Ports): Lister | undefined {
-  if (!selection || !takesAll({ pick, ...selection }) || hasCommand(selection)) return undefined;
+function listerOf(selection: PodSelection | undefined, { lab }: Ports): Lister | undefined {
+  if (!selection || !takesAll({ pick: "all", ...selection }) || hasCommand(selection)) return undefined;
   return () => lab.selectPods({ ...selection, pick: "all" }).catch(({ code }: LabError) => (code === "NOT_FOUND" ? [] : undefined));
 }
 
@@ -56,21 +56,18 @@ function watchSelection(list: Lister, known: ReadonlySet<string>, ids: readonly 
 
 /** Its result ends the watch, and names those of the `skipped` pods that have run meanwhile. */
 export function watchSkippedPods(selection: PodSelection, skipped: readonly string[], ports: Ports): () => string {
-  const list = listerOf({ ...selection, where: [], namedBy: [] }, "all", ports);
+  const list = listerOf({ ...selection, where: [], namedBy: [] }, ports);
   return watchSelection(async () => (await list?.())?.filter((pod) => skipped.includes(pod)), new Set(), [], ports);
 }
 
-/** Call it when `faults` have been injected, and its result when they end. */
-export function watchLatePods(
-  { pods, peers, chaos }: Pick<PlannedFault, "pods" | "peers" | "chaos">,
+/** Its result ends the watch, and names the pods that have come to match the peers of `faults`. */
+export function watchLatePeers(
+  { peers, chaos }: Pick<PlannedFault, "peers" | "chaos">,
   faults: readonly Fault[],
   ids: readonly string[],
   ports: Ports,
-): () => { targets: string; peers: string } {
+): () => string {
   const known = new Set(faults.flatMap((fault) => [fault.target, ...(("from" in fault && fault.from?.split(",")) || [])]));
-  const listers = chaos
-    ? [chaos.selection, chaos.peers].map((one) => chaosListerOf(one, chaos.namespace, ports))
-    : [listerOf(pods, "one", ports), listerOf(peers, "all", ports)];
-  const [ofTargets, ofPeers] = listers.map((list, at) => list && watchSelection(list, known, at === 0 ? [] : ids, ports));
-  return () => ({ targets: ofTargets?.() ?? "", peers: ofPeers?.() ?? "" });
+  const list = chaos ? chaosListerOf(chaos.peers, chaos.namespace, ports) : listerOf(peers, ports);
+  return list === undefined ? () => "" : watchSelection(list, known, ids, ports);
 }

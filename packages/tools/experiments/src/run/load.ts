@@ -232,8 +232,10 @@ export class Load {
     return [...namesOf(this.#requests, "request to"), ...namesOf([...this.#probes, ...this.#lateProbes], "check of probe")];
   }
 
-  /** After `finish`. */
-  describeClientGaps(): string[] {
+  /** Entries of "not checked", after `finish`. */
+  describeGaps(): string[] {
+    const loads = [...this.#requests, ...this.#probes, ...this.#lateProbes, ...this.#clients, this.#writers ?? []].flat();
+    if (loads.length === 0) return ["whether any service responded (no load, and no probe that runs `during` or `after`)"];
     return this.#clients.flatMap((client) => (client.load.store ? describeGaps(client.load.name, client.load.store, client.log()) : []));
   }
 
@@ -254,7 +256,7 @@ export class Load {
       probesBefore: this.#probesOf("before").map(({ name }) => name),
       probesAfter: this.#probesOf("after").map(({ name }) => name),
       clients: clients.map(({ record }) => record),
-      doubts: [...clients.flatMap(({ failures }) => reasonsOf("client-failed", failures)), ...this.options.checks.describeBlindChecks()],
+      doubts: [...clients.flatMap(({ failures }) => reasonsOf("client-failed", failures)), ...this.options.checks.describeUnusable()],
       logs: this.#clients.map((client) => ({ name: `client ${client.load.name}`, text: client.log() })),
     };
   }

@@ -91,8 +91,6 @@ export interface Applied {
   /** Of all objects in the files. */
   readonly uids: ReadonlySet<string>;
   readonly isUnchanged?: boolean;
-  /** The ConfigMaps and Secrets that were changed, if nothing else was. */
-  readonly configured?: readonly string[];
   /** The Chaos Mesh resources among them, such as "NetworkChaos slow". */
   readonly chaos?: readonly string[];
 }
@@ -148,12 +146,6 @@ export async function applyManifests(files: readonly string[], options: ApplyOpt
   const chaos = [...after.values()].flatMap(({ apiVersion, kind, metadata }) =>
     apiVersion?.startsWith("chaos-mesh.org/") ? `${kind} ${metadata?.name}` : [],
   );
-  const changes = applied.value.split("\n").filter((line) => line !== "" && !line.endsWith(" unchanged"));
-  const configured = changes.flatMap((line) => /^((?:configmap|secret)\/\S+) configured$/.exec(line)?.[1] ?? []);
-  return {
-    uids: new Set(after.keys()),
-    isUnchanged: changes.length === 0,
-    chaos,
-    ...(configured.length === changes.length && { configured }),
-  };
+  const isUnchanged = applied.value.split("\n").every((line) => line === "" || line.endsWith(" unchanged"));
+  return { uids: new Set(after.keys()), isUnchanged, chaos };
 }

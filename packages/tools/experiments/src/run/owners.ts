@@ -83,10 +83,4 @@ export class Owners {
     });
     return Array.from(new Set(texts), (text) => ({ code: "owner-changed", text }));
   }
-
-  describeUnchecked(): string[] {
-    return [...this.#changed.values()].map(
-      (name) => `whether ${name} has all the pods that its changed spec asks for (only a \`cel\` probe can tell)`,
-    );
-  }
 }

@@ -1,11 +1,11 @@
 // Brings a run to its steady state: the namespace, the manifests, the setup, and the load's first successes.
 import type { Experiment } from "../experiment.js";
+import { explainStartFailure } from "../journal/start-failure.js";
 import { abridge, seconds } from "../judge/findings.js";
 import { observeWorkloads, type Workload, type WorkloadObjects } from "../workloads.js";
 import { Actions } from "./actions.js";
 import { NoBaselineError } from "./baseline.js";
 import { disturbsDNS, namespacesOf } from "./bypass.js";
-import { stickyServices } from "./caveats.js";
 import { Checks } from "./checks.js";
 import { JobWatch } from "./jobs.js";
 import { Load } from "./load.js";
@@ -15,7 +15,6 @@ import { describePolicies } from "./policies.js";
 import type { RunPorts } from "./ports.js";
 import { awaitWorkloads, describeStarting, listWorkloads } from "./recovery.js";
 import { needsVolatileVolumes } from "./resolve-faults.js";
-import { explainStartFailure } from "./start-failure.js";
 import { awaitEarlierPods } from "./terminating-pods.js";
 
 export interface PrepareOptions {
@@ -35,7 +34,6 @@ export interface Prepared {
   readonly owners: Owners;
   /** Of all namespaces, as they were just before the load began. */
   readonly all: WorkloadObjects;
-  readonly notChecked: readonly string[];
 }
 
 /** `own` gets each resource that the caller must close, also if this fails. Throws NoBaselineError, or Error for a failed set-up. */
@@ -53,7 +51,7 @@ export async function prepareRun(
   own({ close: () => actions.awaitApplies() });
   const where = { namespace: experiment.namespace ?? "default", ports, session, signal, onWait };
   await ensureNamespace(where);
-  const awaitPods = (): Promise<string[]> => awaitEarlierPods(namespacesOf(experiment), ports, signal, onWait);
+  const awaitPods = (): Promise<void> => awaitEarlierPods(namespacesOf(experiment), ports, signal, onWait);
   await awaitPods();
   const jobs = own(new JobWatch(ports));
   await jobs.start();
@@ -74,24 +72,22 @@ export async function prepareRun(
     applied.has(uid) ||
     ((!earlier.has(uid) || earlier.get(uid) !== generation) &&
       name.includes(experiment.namespace === undefined ? "" : ` ${experiment.namespace}/`));
-  const awaitBaseline = async (): Promise<string[]> => {
+  const awaitBaseline = async (): Promise<void> => {
     const hasWaited = late.length > 0 && experiment.setup.length === 0;
     const createsObjects = experiment.manifests.length + experiment.setup.length > 0;
     const unready = hasWaited ? late : createsObjects ? await awaitWorkloads(ports, isOwn, baseline) : [];
     if (unready.length > 0)
       throw new NoBaselineError(`After ${seconds(baseline.withinMs)}, ${abridge(unready.map(describeStarting)).join("; ")}`);
-    const lingering = await awaitPods();
+    await awaitPods();
     checks.obstacle = await describePolicies(experiment, ports);
     await load.prepare();
-    return lingering;
   };
-  const lingering = await awaitBaseline().catch(async (cause: Error) => {
+  await awaitBaseline().catch(async (cause: Error) => {
     const details = signal.aborted ? "" : await explainStartFailure(where.namespace, sinceWallMs, ports).catch(() => "");
     throw new (cause instanceof NoBaselineError ? NoBaselineError : Error)(checks.explain(cause.message, cause) + details, { cause });
   });
-  const sticky = await stickyServices(experiment, ports);
   const all = await listWorkloads(ports);
   const owners = new Owners(experiment, ports);
   await owners.start(observeWorkloads(all));
-  return { checks, actions, load, jobs, owners, notChecked: [...lingering, ...sticky], all };
+  return { checks, actions, load, jobs, owners, all };
 }

@@ -4,7 +4,9 @@
 // X1. No fault and no object outlives its session, and a session does not outlive this process.
 import { SeededRandom, type Timer } from "@lenj/base";
 import { allowListeners } from "@lenj/base/listeners";
+import { resources } from "@lenj/client";
 import { type LabStatus, lastingProblems, problemsOf } from "@lenj/lab";
+import type { corev1 } from "@lenj/proto/k8s";
 import { checkTargets, readLabFacts, rehearseFaults } from "../check-targets.js";
 import type { Experiment } from "../experiment.js";
 import { type ExperimentFile, refuseProblems } from "../file/file-problems.js";
@@ -16,7 +18,6 @@ import { type Reason, reasonsOf } from "../reasons.js";
 import type { ExperimentRecord, Progress, TimelineEntry } from "../record.js";
 import { type PlannedFault, planFaults } from "../schedule.js";
 import {
-  completedSince,
   hasCrashedSince,
   isHealthy,
   observeWorkloads,
@@ -28,17 +29,16 @@ import {
 } from "../workloads.js";
 import { NoBaselineError } from "./baseline.js";
 import { disturbsDNS, namespacesOf } from "./bypass.js";
-import { describePlainChaos, foreignFaults, listServices, sharedProcesses, unwatchedService } from "./caveats.js";
 import { Coverage } from "./coverage.js";
-import { hasPeers, judgeHiddenPeers } from "./hidden-peers.js";
+import { findHiddenPeers } from "./hidden-peers.js";
 import { KubeletReports } from "./kubelet-reports.js";
 import type { RunPorts } from "./ports.js";
 import { type Prepared, type PrepareOptions, prepareRun } from "./prepare.js";
-import { awaitRecovery, listWorkloads } from "./recovery.js";
+import { awaitRecovery, listTimeoutMs, listWorkloads } from "./recovery.js";
 import { ScheduleRunner } from "./schedule-runner.js";
-import { judgeShrunkWorkloads } from "./shrunk-workloads.js";
+import { findEmptiedWorkloads } from "./shrunk-workloads.js";
 import { TerminatingPods } from "./terminating-pods.js";
-import { repeat, reportEveryMs, retry } from "./waiting.js";
+import { repeat, reportEveryMs, retry, withDeadline } from "./waiting.js";
 
 const abortCheckMs = 500;
 /** How long calls in flight and clients get to finish after an interruption. */
@@ -97,6 +97,9 @@ async function abortWhenLabStops({ lab, clock }: RunPorts, run: AbortController)
   }
   run.abort(new Error("The lab has stopped. Its next start deletes the experiment's objects."));
 }
+
+const describePlainChaos = (name: string): string =>
+  `${name} was applied as a plain object, so the run cannot tell whether that fault happened. List its file under \`faults\`, as \`chaos: FILE\`.`;
 
 class Run {
   readonly #timeline: TimelineEntry[] = [];
@@ -215,9 +218,8 @@ class Run {
     const jobs = signal.aborted
       ? { unproven: [], notChecked: [] }
       : await prepared.jobs.observe(coverage, actions.applied, prepared.checks.probedJobs(experiment.probes));
-    const shrunk = judgeShrunkWorkloads(workloads, observeWorkloads(after), experiment, actions.applied);
-    const services = injected.some(hasPeers) && !signal.aborted ? await listServices(ports).catch(() => undefined) : [];
-    const hidden = judgeHiddenPeers(schedule.faults, { pods: [...all.pods, ...after.pods], services });
+    const emptied = findEmptiedWorkloads(workloads, observeWorkloads(after), experiment, actions.applied);
+    const hidden = signal.aborted ? [] : await this.#findHiddenPeers(schedule, [...all.pods, ...after.pods]);
     const heldMs = recovery.healedMs === undefined ? [] : load.findHeld(endedMs, recovery.healedMs);
     const ofLab = await labEntries(lab, startedAt.getTime(), this.#timeline, experiment.namespace);
     const { timeline, ...written } = journal.read(startedAt.getTime());
@@ -236,8 +238,8 @@ class Run {
       doubts: [
         ...this.#doubts,
         ...(hasNoBaseline ? [] : schedule.doubts),
-        ...reasonsOf("fault-missed", [...hidden.unproven, ...[...actions.chaos].map(describePlainChaos)]),
-        ...reasonsOf("recovery-unproven", [...shrunk.unproven, ...(recovery.healedMs === undefined ? [] : terminating.describe())]),
+        ...reasonsOf("fault-missed", [...hidden, ...[...actions.chaos].map(describePlainChaos)]),
+        ...reasonsOf("recovery-unproven", [...emptied, ...(recovery.healedMs === undefined ? [] : terminating.describe())]),
         ...(signal.aborted ? [] : [...doubts, ...reasonsOf("recovery-unproven", [...unfinished, ...jobs.unproven])]),
       ],
       workloadsChecked: workloads.filter(isHealthy).length,
@@ -245,29 +247,10 @@ class Run {
       limits: [
         ...limits,
         ...(disturbsDNS(experiment) && !ports.network.useClusterDNS ? ["name lookups of the load and probes"] : []),
-        ...prepared.notChecked,
-        ...abridge([...actions.configured]).map((name) => `whether the pods read the changed ${name} (that alone restarts none of them)`),
-        ...unwatchedService(experiment),
-        ...prepared.checks.describeUnmatchedSelections(),
-        ...load.describeClientGaps(),
-        ...hidden.notChecked,
-        ...sharedProcesses(injected, status.processes),
-        ...(await lab.faults({ includeEnded: true }).then(
-          (all) =>
-            foreignFaults(
-              all,
-              schedule.options.session.id,
-              startedAt.getTime(),
-              experiment.namespace ? namespacesOf(experiment) : undefined,
-            ),
-          (error: Error) => [`whether other faults were in effect (${error.message})`],
-        )),
+        ...load.describeGaps(),
         ...schedule.untried,
         ...(recovery.healedMs === undefined ? [] : abridge(kubelets.unconfirmed)),
-        ...completedSince(before, after).map((name) => `recovery of ${name}, which ran to completion`),
         ...jobs.notChecked,
-        ...abridge(prepared.owners.describeUnchecked()),
-        ...abridge(shrunk.notChecked),
       ],
       logs: logs.filter(({ text }) => text !== ""),
       ...written,
@@ -310,6 +293,13 @@ class Run {
     await session.close();
     await schedule.faults.update();
     return schedule;
+  }
+
+  async #findHiddenPeers({ faults: { masked } }: ScheduleRunner, pods: readonly corev1.Pod[]): Promise<string[]> {
+    const { client, clock } = this.options.ports;
+    if (masked.length === 0) return [];
+    const listing = withDeadline(clock, listTimeoutMs, (signal) => client.list<corev1.Service>(resources.services, { signal }));
+    return findHiddenPeers(masked, { pods, services: (await listing.catch(() => undefined))?.items });
   }
 
   /** A long timeout can keep the run from ending for minutes. */

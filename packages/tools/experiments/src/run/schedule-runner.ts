@@ -13,9 +13,9 @@ import type { Checks } from "./checks.js";
 import { findCausedExit } from "./down-containers.js";
 import { FaultLog, type Injection, type LoggedFault } from "./fault-log.js";
 import { FaultOrder, findLostOverlaps, type Happened } from "./fault-order.js";
+import { watchLatePeers, watchSkippedPods } from "./late-pods.js";
 import type { RunPorts } from "./ports.js";
 import { chosenTarget, resolveFaults } from "./resolve-faults.js";
-import { watchSelectionGaps } from "./selection-gaps.js";
 import { type Kills, watchExits } from "./signalled.js";
 import { findCause, PermanentError, repeat, retry, withTimeout } from "./waiting.js";
 
@@ -120,9 +120,8 @@ export class ScheduleRunner {
     const injected = new Set(this.faults.records.map(({ path }) => path.join()));
     const excused = this.#missedDraws.filter(({ path }) => injected.has(path)).map(({ text }) => `a draw (${text})`);
     await this.faults.update();
-    const overlaps = findLostOverlaps(signal.aborted ? [] : this.#observeEntries());
-    this.untried.push(...abridge(excused), ...abridge(overlaps.notChecked));
-    this.#doubt("fault-ended-early", ...overlaps.unproven);
+    this.untried.push(...abridge(excused));
+    this.#doubt("fault-ended-early", ...findLostOverlaps(signal.aborted ? [] : this.#observeEntries()));
     this.#doubt("fault-not-injected", ...this.#missedDraws.filter(({ path }) => !injected.has(path)).map(({ text }) => text));
     if (!signal.aborted && !actions.hasEvicted && !this.#hasFailedDrain && experiment.steps.some(({ type }) => type === "drain"))
       this.#doubt(
@@ -164,9 +163,7 @@ export class ScheduleRunner {
         this.#activeSteps.delete(step);
         this.#endedSteps.set(step, { name, fromMs, untilMs: nowMs() });
       });
-      const isSuperseded = actions.superseded.has(step);
-      this.#note(name, isSuperseded ? "ended: another change replaced its revision" : "finished");
-      if (isSuperseded) this.untried.push(`whether the step "${name}" would have finished (another change replaced its revision)`);
+      this.#note(name, "finished");
       if (unchanged !== undefined) this.#doubt("step-ineffective", `the step "${name}" changed nothing: ${unchanged}`);
     } catch (error) {
       if (signal.aborted) return;
@@ -224,13 +221,15 @@ export class ScheduleRunner {
     const miss = allow?.includes("no-hits") ? undefined : findMiss?.();
     const ids = injections.flatMap(({ id }) => id ?? []);
     this.#order.onInjected(planned, ids);
-    const findGaps = watchSelectionGaps(planned, { name, faults, ids, skipped }, ports);
+    const findLatePeers = ids.length > 0 ? watchLatePeers(planned, faults, ids, ports) : undefined;
+    const mustCoverAll = ids.length > 0 && path[0] === "faults" && skipped.length > 0;
+    const findReturned = planned.pods && mustCoverAll ? watchSkippedPods(planned.pods, skipped, ports) : undefined;
     if (ids.length > 0 && until !== undefined) await this.#clearWhen(until, forMs ?? 0, logged, ids);
     else if (ids.length > 0) await this.#sleepUntil(forMs === undefined ? this.#endMs : nowMs() + forMs);
-    const { notChecked, unproven, latePeers } = findGaps();
-    for (const text of notChecked) this.#skip(text);
-    this.#doubt("fault-missed", ...unproven);
+    const [latePeers, returned] = [findLatePeers?.(), findReturned?.()];
     if (latePeers) logged.latePeers = latePeers;
+    if (returned && !allow?.includes("no-hits"))
+      this.#doubt("fault-missed", `the fault "${name}" missed ${returned}, which had no running container at its selection, and then ran.`);
     logged.causedExit = await findCausedExit(faults, ports.clock.wallMs() - nowMs() + (injections[0]?.requestedMs ?? 0), ports);
     logged.miss = await miss;
     logged.bypass = (await bypass) && (await findBypass(faults, experiment, ports));

@@ -1,4 +1,4 @@
-// A workload is healthy with as many Ready pods as it wants. That proves little if it has come to want fewer, or none. Pure.
+// A workload is healthy with as many Ready pods as it wants. That proves little if it has come to want none. Pure.
 import type { Experiment } from "../experiment.js";
 import { successorsOf, type Workload } from "../workloads.js";
 
@@ -20,29 +20,20 @@ export const isProbed = (name: string, probes: Experiment["probes"]): boolean =>
   );
 
 /** `applied` has the UIDs of the objects in the run's files. */
-export function judgeShrunkWorkloads(
+export function findEmptiedWorkloads(
   before: readonly Workload[],
   now: readonly Workload[],
   { steps, probes }: Pick<Experiment, "steps" | "probes">,
   applied: ReadonlySet<string>,
-): { unproven: string[]; notChecked: string[] } {
-  const found = { unproven: [] as string[], notChecked: [] as string[] };
+): string[] {
   const mayBeRetired = steps.some(({ type }) => type === "apply" || type === "run");
-  for (const workload of now.filter(({ hasSpec }) => hasSpec)) {
-    const { name, uid, desired } = workload;
+  return now.flatMap((workload) => {
+    const { name, uid, desired, hasSpec } = workload;
     const isDaemonSet = name.startsWith("daemonset ");
     const earlier = before.find((one) => one.name === name)?.desired ?? Number(isDaemonSet && applied.has(uid));
-    if (desired >= earlier || scalesOf(name, steps).includes(desired)) continue;
-    const isReplaced = successorsOf(workload, before, now).length > 0;
-    const change = isDaemonSet && desired === 0 ? "matches no node" : `went from ${earlier} to ${desired} desired pods`;
-    if (desired > 0 || isReplaced || isProbed(name, probes) || (mayBeRetired && !isDaemonSet))
-      found.notChecked.push(`why ${name} ${change}`);
-    else found.unproven.push(`${name} ${change}, so nothing shows that it works. If that is expected, check it with a \`cel\` probe.`);
-  }
-  for (const gone of before.filter(({ name }) => !now.some((one) => one.name === name))) {
-    const desired = successorsOf(gone, before, now).reduce((sum, one) => sum + one.desired, 0);
-    if (desired > 0 && desired < gone.desired)
-      found.notChecked.push(`why the successor of ${gone.name} has ${desired} instead of ${gone.desired} desired pods`);
-  }
-  return found;
+    if (!hasSpec || desired > 0 || earlier === 0 || scalesOf(name, steps).includes(0)) return [];
+    if (successorsOf(workload, before, now).length > 0 || isProbed(name, probes) || (mayBeRetired && !isDaemonSet)) return [];
+    const change = isDaemonSet ? "matches no node" : `went from ${earlier} to 0 desired pods`;
+    return `${name} ${change}, so nothing shows that it works. If that is expected, check it with a \`cel\` probe.`;
+  });
 }

@@ -13,16 +13,13 @@ const isLingering = (pod: corev1.Pod): boolean =>
   ownerOf(pod)?.kind !== "Job" &&
   (pod.status?.containerStatuses ?? []).some(({ state }) => state?.running !== undefined);
 
-/**
- * Waits for the pods that are Terminating now, as after an earlier run. A Service falls back to them when it has no Ready pod.
- * Returns what is not checked because some have more time than the run can wait.
- */
+/** Waits for the pods that are Terminating now, as after an earlier run. A Service falls back to them when it has no Ready pod. */
 export async function awaitEarlierPods(
   namespaces: ReadonlySet<string | undefined>,
   { client, clock }: Pick<RunPorts, "client" | "clock">,
   signal: AbortSignal,
   onWait: (reason: string) => void,
-): Promise<string[]> {
+): Promise<void> {
   const deadlineMs = clock.wallMs() + startMsMax;
   let pods: corev1.Pod[] | undefined;
   const isAwaited = ({ metadata }: corev1.Pod): boolean =>
@@ -33,7 +30,6 @@ export async function awaitEarlierPods(
     if (due !== undefined) throw new Error(`pod ${objectName(due)} is Terminating, and could still serve the load`);
   };
   await retry(clock, startMsMax, signal, check, onWait).catch((error) => (pods ? signal.throwIfAborted() : Promise.reject(error)));
-  return abridge((pods ?? []).map(objectName)).map((name) => `whether pod ${name} served the load (it was Terminating when the run began)`);
 }
 
 /** The pods that were deleted during the run, and still run. */

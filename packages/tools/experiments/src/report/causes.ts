@@ -1,6 +1,7 @@
 // The few entries of the timeline that a violation is shown with. They decide nothing. Pure.
+
+import { waitMsMax } from "../judge/outages.js";
 import type { ExperimentRecord, TimelineEntry } from "../record.js";
-import { waitMsMax } from "./outages.js";
 
 const causesMax = 12;
 

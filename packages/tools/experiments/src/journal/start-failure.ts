@@ -2,11 +2,11 @@
 import { resources } from "@lenj/client";
 import { isReady } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
-import { readLastOutputs } from "../journal/lab-entries.js";
 import { abridge } from "../judge/findings.js";
-import type { RunPorts } from "./ports.js";
-import { listTimeoutMs } from "./recovery.js";
-import { withDeadline } from "./waiting.js";
+import type { RunPorts } from "../run/ports.js";
+import { listTimeoutMs } from "../run/recovery.js";
+import { withDeadline } from "../run/waiting.js";
+import { readLastOutputs } from "./lab-entries.js";
 
 const lengthMax = 300;
 

@@ -1,8 +1,10 @@
 // The figures of each fault: how long each load and member was out, and how many writes were lost. They decide nothing. Pure.
-import { countBefore, defined } from "@lenj/base";
-import type { RequestRecord, Span } from "../record.js";
-import { endOf, isFailure } from "./calls.js";
-import { findOutages, waitMsMax } from "./outages.js";
+import { countBefore, defined, groupBy } from "@lenj/base";
+import type { Operation } from "@lenj/consistency";
+import { endOf, isFailure } from "../judge/calls.js";
+import { connectionsOf, kindsOf, timeOf } from "../judge/operations.js";
+import { findOutages, waitMsMax } from "../judge/outages.js";
+import type { ClientRecord, RequestRecord, Span } from "../record.js";
 
 export interface Affected {
   readonly subject: string;
@@ -28,6 +30,29 @@ export interface Impact extends Pick<Affected, "subject" | "member"> {
   readonly lostWrites?: number;
 }
 
+/** A client with more processes replaces them as it goes. */
+const membersMax = 16;
+
+/** Each kind of operation, of the whole client and of each process, and the built-in client's connections. */
+export function affectedOfClient(
+  client: ClientRecord,
+  all: readonly Operation[],
+  lost: readonly Operation[],
+  stoppedMs: number,
+): Affected[] {
+  const processes = [...groupBy(all, ({ process }) => process)];
+  const members = processes.length > 1 && processes.length <= membersMax ? processes : [];
+  const parts = [[undefined, all] as const, ...members].flatMap(([member, some]) =>
+    kindsOf(client, some).map((kind) => ({ ...kind, member })),
+  );
+  return [...parts, { name: "connect", calls: connectionsOf(client), member: undefined }].flatMap(({ name, calls, member }) => {
+    const observed = calls.filter(({ atMs, isUnobserved }) => atMs >= 0 && atMs < stoppedMs && !isUnobserved);
+    const own = lost.filter(({ process }) => member === undefined || process === member);
+    const lostMs = client.model === "set" && name === "add" ? own.map(({ completed }) => timeOf(completed, client)) : undefined;
+    return observed.length === 0 ? [] : { subject: `client ${client.name} (${name})`, calls: observed, ...defined({ member, lostMs }) };
+  });
+}
+
 /** A fault has effects before the lab confirms it. */
 const leadMs = 500;
 
@@ -35,7 +60,7 @@ const leadMs = 500;
 export function measureImpacts(faults: readonly Span[], all: readonly Affected[]): Impact[] {
   const impacts = all.flatMap(({ calls, lostMs, ...about }) => {
     const outages = findOutages(calls).map((one) => ({ ...one, tookMs: one.untilMs - one.first.atMs }));
-    const successesMs = calls.flatMap((call) => (isFailure(call) || call.isUnobserved ? [] : call.atMs));
+    const successesMs = calls.flatMap((call) => (isFailure(call) ? [] : call.atMs));
     const blamed = lostMs?.map((atMs) => faults.find(({ untilMs }) => untilMs >= atMs) ?? faults.at(-1));
     return faults.map((fault): Impact => {
       const { name, fromMs } = fault;
