@@ -4,7 +4,7 @@ import type { Reason } from "../reasons.js";
 import type { RequestRecord, Series } from "../record.js";
 import type { BlindTime } from "./blind-time.js";
 import { callsAround, casesOf, endOf, isFailure } from "./calls.js";
-import { type Cases, type Check, decide, formatCases, seconds } from "./findings.js";
+import { type Cases, type Check, decide, type Finding, formatCases, seconds } from "./findings.js";
 import { findOutages, longestPossibleOutageMs } from "./outages.js";
 
 export type SeriesBounds = Bounds & Pick<Expectations, "failedRequestsMax" | "failedRequestsPercentMax">;
@@ -98,7 +98,7 @@ export class JudgedSeries {
     const error = first?.error === undefined ? "" : `, first with ${JSON.stringify(first.error)}`;
     const text = `${this.about} ${what} for ${seconds(tookMs)}${error}; recovery may take ${seconds(limitMs ?? 0)}`;
     const expected = limitMs === undefined ? undefined : `at most ${seconds(limitMs)}`;
-    const finding = { atMs: first?.atMs ?? 0, text };
+    const finding = { atMs: first?.atMs ?? 0, untilMs: (first?.atMs ?? 0) + tookMs, text };
     return this.#decide("longest outage", measured, finding, expected, [tookMs <= Number(limitMs), worstMs <= Number(limitMs)]);
   }
 
@@ -136,14 +136,8 @@ export class JudgedSeries {
     return calls.filter(isFailure).length > Number(limit?.count) || this.outage.tookMs > Number(bounds.recoveryMsMax);
   }
 
-  #decide(
-    name: Check["name"],
-    measured: string,
-    { atMs, text }: { readonly atMs: number; readonly text: string },
-    expected: string | undefined,
-    isMet: Cases<boolean>,
-  ): Check {
-    const findings = (): NonNullable<Check["findings"]> => [{ atMs, text, operations: callsAround(this.cases[0], atMs) }];
+  #decide(name: Check["name"], measured: string, finding: Finding, expected: string | undefined, isMet: Cases<boolean>): Check {
+    const findings = (): Finding[] => [{ ...finding, operations: callsAround(this.cases[0], finding.atMs) }];
     const reasons = (): Reason[] => {
       const unknown = this.cases[1].filter(({ isUnobserved }) => isUnobserved);
       const example = `${unknown.length} calls are unknown or failed in blind time, the first with ${JSON.stringify(unknown[0]?.error)}`;
