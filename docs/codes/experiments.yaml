@@ -55,14 +55,14 @@ codes:
     meaning: A history shows no anomaly, but cannot rule one out. Its writes were not read back, a line is invalid, or the search for an order reached its limit.
     remedy: Read once more when standard input closes. In a register, write each value only once.
   bound-undecided:
-    example: the longest outage of the checks of probe home is 3.0 s to 5.0 s, and must be at most 4.0 s; it may have begun or ended between two calls, so make them more often
+    example: the longest outage of the checks of probe home is 3.0 s to 5.0 s, and must be at most 4.0 s; it may have begun or ended between two calls with a result, so make more of those
     meaning: The best case meets the bound and the worst case does not. The message gives both, and says what is unknown.
     remedy: Make calls more often, and let a client keep trying every operation and flush each line. For blind time, use a quieter host or a lower rate. For a command in a pod, use a network probe.
   recovery-unproven:
     example: deployment shop/web was changed during the run, but its pod web-5d9c7-x4dks did not become and stay Ready
     meaning: >-
       Lenj cannot tell whether the state at the end is intended. A new revision never ran, a workload went to no pods, an operator removed pods after its custom resource had changed,
-      a Job failed or was hit and did not complete, a target was unhealthy before the run too, a deleted pod still served, or a client or probe had no result after the end.
+      a Job failed or was hit and did not complete, a target was unhealthy before the run too, a deleted pod still served, or a client or probe had no result after the end, or only conflicts.
     remedy: Say what you expect with a `cel` probe on that object, or raise `healedWithin`.
   run-incomplete:
     example: the run was interrupted at 12.4 s, so bounds and recovery were not judged

@@ -8,7 +8,7 @@ export type Problem = Readonly<
   /** Some calls of a load or probe succeed, and others keep failing. */
   | { code: "intermittent"; name: string; failed: number; calls: number }
   /** The others prove neither a recovery nor the lack of one. */
-  | { code: "client-silent" | "probe-unreachable" | "workload-cleaned-up"; name: string }
+  | { code: "client-silent" | "only-conflicts" | "probe-unreachable" | "workload-cleaned-up"; name: string }
   | { code: "unhealthy-before" | "owner-changed"; text: string }
 >;
 
@@ -28,6 +28,8 @@ export function describeProblem(problem: Problem): string {
       return `${problem.failed} of ${problem.calls} ${problem.name} have failed since the end`;
     case "client-silent":
       return `client ${problem.name} has tried no operation since the end`;
+    case "only-conflicts":
+      return `every ${problem.name} has ended in a conflict since the end`;
     case "probe-unreachable":
       return `probe ${problem.name} could not run after the end`;
     case "workload-cleaned-up":

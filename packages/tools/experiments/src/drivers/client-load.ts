@@ -96,6 +96,7 @@ export class HistoryClient implements RunningClient {
         some.filter((operation) => !isOpen(operation)),
       ),
       openSinceMs: timesMs[(some.find(isOpen)?.invoked ?? 0) - 1],
+      conflictMs: timesMs[(some.findLast(({ isConflict }) => isConflict)?.invoked ?? 0) - 1],
     }));
     if (this.load.store === undefined) return kinds;
     return [...kinds, { name: "connect", calls: connectionsOf({ lines: this.#lines, timesMs }), openSinceMs: undefined }];

@@ -80,7 +80,7 @@ export async function readLastOutputs(
     const args = ["logs", `--namespace=${namespace}`, pod, `--container=${name}`, `--previous=${isRunning}`, `--tail=${searchedLines}`];
     const lines = (await withDeadline(clock, logTimeoutMs, (signal) => kubectl(args, signal)).catch(() => "")).trim().split("\n");
     // A stack trace or a farewell may follow the reason.
-    const line = lines.findLast((one) => /\b(fatal|fatal error|panic)[:"]/i.test(one)) ?? lines.at(-1) ?? "";
+    const line = lines.findLast((one) => /\b(fatal|panic|\w*error)[:"]/i.test(one)) ?? lines.at(-1) ?? "";
     const text = `container ${name} logged before it exited: ${JSON.stringify(line.slice(0, quotedLengthMax))}`;
     return line === "" ? [] : { atMs, subject: podTarget(namespace, pod), text, isFault: false };
   });

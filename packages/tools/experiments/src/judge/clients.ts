@@ -32,6 +32,7 @@ export interface ClientFigures extends RequestFigures {
   readonly beforeLoad: number;
   readonly acknowledged: number;
   readonly unknown: number;
+  readonly conflicts: number;
   readonly reads: number;
   /** "linearizable", "undecided", or the number of anomalies of each kind. */
   readonly consistency: string;
@@ -95,6 +96,7 @@ export function judgeClient(
       model,
       acknowledged: writes.filter(({ outcome }) => outcome === "ok").length,
       unknown: writes.filter(({ outcome }) => outcome === "unknown").length,
+      conflicts: operations.filter(({ isConflict }) => isConflict).length,
       reads: operations.filter(({ f, outcome }) => f === "read" && outcome === "ok").length,
       consistency,
       lostWrites: lost.map(({ key, value }) => ({ key, value })),

@@ -125,7 +125,7 @@ describe("the verdict", () => {
     expect(verdict).toMatchObject({ result: "FAILED", passed: false });
     expect(verdict.violations.map(({ text }) => text)).toEqual([
       "no write was acknowledged for 11.0 s; at most 5.0 s are allowed",
-      '1 of 3 requests to default/web failed, first with "</script><b>"; at most 0 may',
+      '1 of 3 requests to default/web failed, first with "</script><b>"; at most 0 may fail',
     ]);
     // The gap began before the fault that prolonged it; the failure came after it.
     expect(verdict.violations.map(({ causes }) => causes.map(({ atMs }) => atMs))).toEqual([

@@ -31,7 +31,7 @@ export interface Watch {
 
 type Limit = Readonly<{ count: number; expected: string; rule: string }>;
 
-const unlimited = "no end";
+const unlimited = "unbounded";
 
 export class JudgedSeries {
   readonly cases: Cases<RequestRecord[]>;
@@ -81,10 +81,14 @@ export class JudgedSeries {
     };
     const [best, worst] = [measure(this.cases[0]), measure(this.cases[1])];
     const counts = formatCases([String(best.failures.length), String(worst.failures.length)]);
-    const measured = best.total === 0 ? "no call" : `${formatCases([worst.percent, best.percent])} (${counts} of ${worst.total} failed)`;
+    const measured =
+      best.total === 0
+        ? "no call"
+        : `${formatCases([worst.percent, best.percent])} succeeded (${counts} of ${worst.total} counted calls failed)`;
     const { atMs = 0, error } = best.failures[0] ?? {};
+    const untilMs = findOutages(this.cases[0]).find(({ failed }) => failed > 0)?.untilMs ?? atMs;
     const text = `${best.failures.length} of ${best.total} ${this.about} failed, first with ${JSON.stringify(error)}; ${best.limit?.rule}`;
-    return this.#decide("availability", measured, { atMs, text }, best.limit?.expected, [
+    return this.#decide("availability", measured, { atMs, untilMs, text }, best.limit?.expected, [
       best.failures.length <= Number(best.limit?.count),
       worst.total > 0 && worst.failures.length <= Number(worst.limit?.count),
     ]);
@@ -141,7 +145,8 @@ export class JudgedSeries {
     const reasons = (): Reason[] => {
       const unknown = this.cases[1].filter(({ isUnobserved }) => isUnobserved);
       const example = `${unknown.length} calls are unknown or failed in blind time, the first with ${JSON.stringify(unknown[0]?.error)}`;
-      const spacing = name === "longest outage" ? ["it may have begun or ended between two calls, so make them more often"] : [];
+      const spacing =
+        name === "longest outage" ? ["it may have begun or ended between two calls with a result, so make more of those"] : [];
       const causes = [...(unknown.length > 0 ? [example] : spacing), ...this.watch.blind.describe()].map((cause) => `; ${cause}`).join("");
       return [{ code: "bound-undecided", text: `the ${name} of the ${this.about} is ${measured}, and must be ${expected}${causes}` }];
     };
@@ -158,8 +163,8 @@ function failureLimitOf(bounds: SeriesBounds, total: number): Limit | undefined 
   // 100 - 99.9 is just below 0.1.
   const share = (part: number): number => Math.floor((total * part) / 100 + 1e-6);
   const limits = [
-    count !== undefined && { count, expected: `at most ${count} failed`, rule: `at most ${count} may` },
-    percent !== undefined && { count: share(percent), expected: `at most ${percent}% failed`, rule: `at most ${percent}% may` },
+    count !== undefined && { count, expected: `at most ${count} failed`, rule: `at most ${count} may fail` },
+    percent !== undefined && { count: share(percent), expected: `at most ${percent}% failed`, rule: `at most ${percent}% may fail` },
     available !== undefined && { count: share(100 - available), expected: `at least ${available}%`, rule: `${available}% must succeed` },
   ];
   return limits.filter((limit) => limit !== false).sort((a, b) => a.count - b.count)[0];

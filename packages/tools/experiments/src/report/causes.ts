@@ -10,7 +10,7 @@ export function causesOf(
   { atMs, untilMs }: { readonly atMs: number; readonly untilMs: number },
   { timeline, faults = [], steps = [] }: Pick<ExperimentRecord, "timeline" | "faults" | "steps">,
 ): TimelineEntry[] {
-  const before = timeline.filter((entry) => entry.atMs <= untilMs && entry.source !== "event");
+  const before = timeline.filter((entry) => entry.atMs <= untilMs && (entry.source !== "event" || entry.text.startsWith("Warning")));
   const starts = before.filter(({ isFault, isStep }) => isFault || isStep);
   const lastMs = starts.findLast((entry) => entry.atMs <= atMs)?.atMs ?? atMs;
   const active = [...faults, ...steps].filter((span) => span.untilMs >= atMs);

@@ -95,7 +95,7 @@ function formatViolation({ atMs, text, causes, operations = [] }: Violation, ind
   const titles = ["Number", "Start", "End", "Process", "Operation", "Outcome", ""];
   return [
     `<p class="failed">At ${linkTo(atMs)}: ${prose(text)}</p>`,
-    causes.length === 0 ? "" : details("What happened before it", formatTimeline(causes), index === 0),
+    causes.length === 0 ? "" : details("What happened around it", formatTimeline(causes), index === 0),
     operations.length === 0 ? "" : details("The operations around it", table(titles, operations.map(formatOperation)), index === 0),
   ].join("");
 }

@@ -76,8 +76,8 @@ function formatSeries(figures: RequestFigures): string {
   return `${formatFailures(figures)}${unobserved === 0 ? "" : `; ${unobserved} unknown`}${latency}`;
 }
 
-const formatConsistency = ({ acknowledged, unknown, reads, beforeLoad, consistency }: ClientFigures): string =>
-  `${acknowledged} acknowledged writes, ${unknown} with unknown outcome, ${plural(reads, "read")}${beforeLoad > 0 ? ` (with ${plural(beforeLoad, "operation")} before the load began)` : ""}; ${consistency}`;
+const formatConsistency = ({ acknowledged, unknown, conflicts, reads, beforeLoad, consistency }: ClientFigures): string =>
+  `${acknowledged} acknowledged writes, ${unknown} with unknown outcome, ${conflicts > 0 ? `${plural(conflicts, "conflict")}, ` : ""}${plural(reads, "read")}${beforeLoad > 0 ? ` (with ${plural(beforeLoad, "operation")} before the load began)` : ""}; ${consistency}`;
 
 const formatRow = ({ atMs, process, text, outcome, line }: OperationRow): string =>
   `  ${formatMoment(atMs)}  process ${process}: ${text}, ${outcome} (line ${line})`;

@@ -20,7 +20,7 @@ import { BlindWatch } from "./blind-watch.js";
 import { type Checks, SlowPatternError } from "./checks.js";
 import { isStartFailure, UnobservedError } from "./pod-checks.js";
 import type { RunningClient } from "./ports.js";
-import { isSilent, stalledKinds } from "./recovery.js";
+import { problemsOfClient } from "./recovery.js";
 import { nameOfLoad, openRequestsMax, prepareRequests } from "./request-load.js";
 import { isSafe } from "./requests.js";
 import { denseMsMax, Sampler, type SamplerOptions, successesMin } from "./sampler.js";
@@ -160,16 +160,11 @@ export class Load {
     const { signal } = this.options;
     const isStalled = (succeededMs: number | undefined): boolean => succeededMs !== undefined && succeededMs < endedMs;
     await this.#catchUp(endedMs);
-    const clients = this.#clients.map((client) => ({ name: client.load.name, kinds: client.observe(this.#startMs) }));
-    const silent = clients.filter(({ kinds }) => isSilent(kinds, endedMs));
     const stalledProbes = this.#probes.filter((probe) => isStalled(probe.succeededMs) && this.#mayStillRecover(probe));
     const isUnreachable = ({ calls }: Sampler): boolean =>
       calls.at(-1)?.isUnobserved === true && calls.every(({ atMs, isUnobserved }) => isUnobserved || atMs < endedMs);
     const stalled = [
       ...this.#requests.filter(({ succeededMs }) => isStalled(succeededMs)).map(({ options }) => `request to ${options.name}`),
-      ...clients
-        .filter((client) => !silent.includes(client))
-        .flatMap(({ name, kinds }) => stalledKinds(kinds, endedMs, this.nowMs()).map((kind) => `${kind}operation of client ${name}`)),
       ...stalledProbes.filter((probe) => !isUnreachable(probe)).map(({ options }) => `check of probe ${options.name}`),
     ];
     const recovering = this.#probes.filter(({ options }) => this.#mustRecover(options.name));
@@ -183,7 +178,7 @@ export class Load {
     const problems = [
       ...(isStalled(this.#writers?.acknowledgedMs) ? [unhealthy("no write has been acknowledged since the end")] : []),
       ...stalled.map((what) => unhealthy(`no ${what} has succeeded since the end`)),
-      ...silent.map(({ name }): Problem => ({ code: "client-silent", name })),
+      ...this.#clients.flatMap((client) => problemsOfClient(client.load.name, client.observe(this.#startMs), endedMs, this.nowMs())),
       ...stalledProbes.filter(isUnreachable).map(({ options: { name } }): Problem => ({ code: "probe-unreachable", name })),
       ...intermittent,
     ];

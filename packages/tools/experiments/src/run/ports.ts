@@ -62,6 +62,8 @@ export interface Network {
 export interface ClientCalls extends Series {
   /** When the oldest operation that has not completed began. */
   readonly openSinceMs: number | undefined;
+  /** When the latest conflict began. */
+  readonly conflictMs?: number | undefined;
 }
 
 /** Times are those of `clock.monotonicMs`. */

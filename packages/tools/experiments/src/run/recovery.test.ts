@@ -1,6 +1,6 @@
 import { delay, ManualClock } from "@lenj/base";
 import { type Problem, unhealthy } from "../problems.js";
-import { awaitRecovery } from "./recovery.js";
+import { awaitRecovery, problemsOfClient } from "./recovery.js";
 import { Sampler } from "./sampler.js";
 
 /** Every third request takes 10 s, and then ends as `ending` does. */
@@ -51,4 +51,16 @@ it.each([8_100, 40_100, 59_600])("asks less often in a long wait, yet dates a re
   }
   expect(healedMs).toBeLessThanOrEqual(Math.min(60_000, 1.05 * trueMs));
   expect(rounds).toBeLessThan(100);
+});
+
+it.each<[string, object, object, string[]]>([
+  ["succeeds", { calls: [{ atMs: 6_000, tookMs: 1 }], conflictMs: 7_000 }, { calls: [{ atMs: 6_000, tookMs: 1 }] }, []],
+  ["only conflicts", { conflictMs: 7_000 }, { calls: [{ atMs: 6_000, tookMs: 1 }] }, ["only-conflicts"]],
+  ["only conflicts, and reads nothing", { conflictMs: 7_000 }, {}, ["only-conflicts"]],
+  ["hangs", { openSinceMs: 6_000 }, { calls: [{ atMs: 6_000, tookMs: 1 }] }, ["unhealthy"]],
+  ["is not tried, like the read", {}, {}, ["client-silent"]],
+])("a client whose add %s after the end", (_, add, read, codes) => {
+  const earlier = { calls: [{ atMs: 1_000, tookMs: 1 }], openSinceMs: undefined };
+  const kinds = [add, read].map((kind, at) => ({ name: String(at), ...earlier, ...kind }));
+  expect(problemsOfClient("db", kinds, 5_000, 8_000).map(({ code }) => code)).toEqual(codes);
 });

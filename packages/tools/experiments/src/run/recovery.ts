@@ -2,10 +2,9 @@
 
 import { type Clock, delay } from "@lenj/base";
 import { type KubeObject, resources, type TypedResource } from "@lenj/client";
-import { isFailure } from "../judge/calls.js";
-import { calmMs } from "../judge/outages.js";
+import { endOf, isFailure } from "../judge/calls.js";
+import { calmMs, waitMsMax } from "../judge/outages.js";
 import { isUndecided, type Problem, unhealthy } from "../problems.js";
-import type { RequestRecord } from "../record.js";
 import { isHealthy, observeWorkloads, type Workload, type WorkloadObjects } from "../workloads.js";
 import type { BaselineOptions } from "./baseline.js";
 import type { ClientCalls, RunPorts } from "./ports.js";
@@ -87,24 +86,21 @@ export async function awaitWorkloads(
   return starting;
 }
 
-/** Whether a client has had no operation in flight since `endedMs`. */
-export const isSilent = (kinds: readonly ClientCalls[], endedMs: number): boolean =>
-  kinds.length > 0 &&
-  kinds.every(({ calls, openSinceMs }) => openSinceMs === undefined && calls.every(({ atMs, tookMs }) => atMs + tookMs < endedMs));
-
-/** The kinds of a client's operations that have not recovered, each with a space after it. [""] if no operation at all has. */
-export function stalledKinds(kinds: readonly ClientCalls[], endedMs: number, nowMs: number): string[] {
-  const lastSuccessOf = ({ calls }: ClientCalls): RequestRecord | undefined => calls.findLast((call) => !isFailure(call));
-  const hasSucceededSince = ({ calls }: ClientCalls): boolean =>
-    calls.some((call) => !isFailure(call) && call.atMs + call.tookMs >= endedMs);
-  if (kinds.length > 0 && !kinds.some(hasSucceededSince)) return [""];
-  const isStalled = (kind: ClientCalls): boolean => {
-    const [success, failure] = [lastSuccessOf(kind), kind.calls.findLast(isFailure)];
-    if (success === undefined || hasSucceededSince(kind)) return false;
-    if (kind.openSinceMs !== undefined && nowMs - kind.openSinceMs > calmMs / 2) return true;
-    return failure !== undefined && failure.atMs > success.atMs && (failure.atMs >= endedMs || nowMs < endedMs + retryMsMax);
-  };
-  return kinds.filter(isStalled).map(({ name }) => `${name} `);
+/** What keeps a client from counting as recovered. A kind of operation that has never succeeded is left to the judge. */
+export function problemsOfClient(client: string, kinds: readonly ClientCalls[], endedMs: number, nowMs: number): Problem[] {
+  const hasTried = ({ calls, openSinceMs, conflictMs = -1 }: ClientCalls): boolean =>
+    openSinceMs !== undefined || conflictMs >= endedMs || calls.some((call) => endOf(call) >= endedMs);
+  const behind = kinds.filter(({ calls }) => !calls.some((call) => !isFailure(call) && endOf(call) >= endedMs));
+  if (kinds.length > 0 && !kinds.some(hasTried)) return [{ code: "client-silent", name: client }];
+  const problems = behind.flatMap(({ name: kind, calls, openSinceMs = nowMs, conflictMs = -1 }): Problem[] => {
+    const [last, name] = [calls.at(-1), `${kind} operation of client ${client}`];
+    if (last === undefined || calls.every(isFailure)) return [];
+    const isFailing = isFailure(last) && (last.atMs >= endedMs || nowMs < endedMs + retryMsMax);
+    if (isFailing || nowMs - openSinceMs > waitMsMax) return [unhealthy(`no ${name} has succeeded since the end`)];
+    return conflictMs >= endedMs ? [{ code: "only-conflicts", name }] : [];
+  });
+  const isDown = kinds.length > 0 && behind.length === kinds.length && !problems.some(isUndecided);
+  return isDown ? [unhealthy(`no operation of client ${client} has succeeded since the end`)] : problems;
 }
 
 export interface RecoveryOptions {
