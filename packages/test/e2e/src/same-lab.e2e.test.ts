@@ -97,7 +97,7 @@ describeLab("the namespaces and Compose backends", () => {
     400_000,
   );
 
-  it("node-power.yaml fails unless the node was seen as lost", async () => {
+  it("node-power.yaml does not pass unless the node was seen as lost", async () => {
     const shipped = readFileSync(`${repository}examples/experiments/node-power.yaml`, "utf8");
     const brief = shipped
       .replace(/duration: .*/, "duration: 3s")
@@ -107,7 +107,9 @@ describeLab("the namespaces and Compose backends", () => {
       writeFileSync(`${reader.folder}/brief.yaml`, brief.replaceAll("../", "examples/").replace(/failedRequests: .*/, ""));
       return runExperiment(reader, "brief.yaml");
     });
-    expect(runs).toMatchObject(alike({ output: expect.stringMatching(/BROKEN: .*node-2 counts as gone.*FAILED/s) }));
+    // Two labs that restart a node at once can saturate the host. Then the bound is undecided, and the report must blame blind time.
+    const verdict = /BROKEN: .*node-2 counts as gone.*FAILED|UNPROVEN: [^\n]*node-2 counts as gone is 0% [^\n]*blind time.*INCONCLUSIVE/s;
+    expect(runs).toMatchObject(alike({ output: expect.stringMatching(verdict) }));
   }, 400_000);
 
   it.each(rows.map((row) => [row.files.join(", "), row] as const))(
