@@ -3,6 +3,19 @@ import { checkOwnPort, kubeconfigVariableOf, readOwnLab, resolveKubectl } from "
 import { hasUsersNamespace } from "../drivers/current-namespace.js";
 import { runInForeground } from "../drivers/foreground.js";
 
+const callVariable = "LENJ_KUBECTL_CALL";
+
+interface Call {
+  readonly args: readonly string[];
+  readonly programs: readonly string[];
+}
+
+/** A `kubectl` that has passed its arguments back to `lenj kubectl` would do so for ever. */
+function findWrappers(args: readonly string[]): readonly string[] {
+  const outer = JSON.parse(process.env[callVariable] ?? "null") as Call | null;
+  return outer?.args.every((arg) => args.includes(arg)) ? outer.programs : [];
+}
+
 /** Resolves with kubectl's exit code. */
 export async function kubectl(args: readonly string[], options: { state: string }): Promise<number> {
   const lab = readOwnLab(options.state);
@@ -12,5 +25,8 @@ export async function kubectl(args: readonly string[], options: { state: string 
   const namesOwnContext = / --context[= ]lenj /.test(` ${args.join(" ")} `);
   const env =
     !namesOwnContext && hasUsersNamespace(paths.state) ? process.env : { ...process.env, KUBECONFIG: kubeconfigVariableOf(paths) };
-  return runInForeground([await resolveKubectl(paths.state), ...args], env);
+  const wrappers = findWrappers(args);
+  const program = await resolveKubectl(paths.state, wrappers);
+  const call: Call = { args, programs: [...wrappers, program] };
+  return runInForeground([program, ...args], { ...env, [callVariable]: JSON.stringify(call) });
 }

@@ -58,6 +58,14 @@ it("does not run kubectl against whatever has a stopped lab's port", async () =>
   expect(result).toMatchObject({ status: 1, stderr: expect.stringContaining(`Another process has its port ${port}`) });
 });
 
+it("skips a kubectl that calls it back", () => {
+  const script = (directory: string, line: string) => writeFileSync(`${top}/${directory}/kubectl`, `#!/bin/sh\n${line}\n`, { mode: 0o755 });
+  script("a", `[ "$DEPTH" != xx ] && DEPTH=x$DEPTH exec ${process.execPath} ${main} kubectl "$@"`);
+  script("own", 'echo "real $*"');
+  const options = { cwd: top, env: { HOME: top, PATH: `${top}/a:${top}/own` }, encoding: "utf8" } as const;
+  expect(spawnSync(`${top}/a/kubectl`, ["version", "--client"], options).stdout).toBe("real version --client\n");
+});
+
 it("does not delete the lab of a parent directory", () => {
   expect(lenj("down", "--purge")).toMatchObject({ status: 1, stderr: expect.stringContaining(`--state ${top}/.lenj down --purge`) });
   expect(findParentState(`${top}/a`)).toBe(`${top}/.lenj`);

@@ -66,9 +66,9 @@ function changedMs(path: string): number {
 }
 
 /** The full path of an executable on the PATH or in the sbin directories. */
-export function findProgram(name: string): string | undefined {
+export function findProgram(name: string, except: readonly string[] = []): string | undefined {
   const directories = [...(process.env["PATH"] ?? "").split(delimiter), "/usr/sbin", "/sbin"];
   return directories
     .map((directory) => `${directory}/${name}${process.platform === "win32" ? ".exe" : ""}`)
-    .find((path) => succeeds(() => accessSync(path, constants.X_OK)));
+    .find((path) => !except.includes(path) && succeeds(() => accessSync(path, constants.X_OK)));
 }

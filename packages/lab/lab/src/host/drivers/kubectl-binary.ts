@@ -12,8 +12,8 @@ import { type KubectlBuild, kubectlBuilds } from "../kubectl-builds.js";
 import { run } from "./run.js";
 
 /** Returns the path of a kubectl. A download is kept in `stateDirectory`/bin. */
-export async function resolveKubectl(stateDirectory: string): Promise<string> {
-  return findProgram("kubectl") ?? (await downloadKubectl(`${stateDirectory}/bin`, process, kubectlBuilds));
+export async function resolveKubectl(stateDirectory: string, except: readonly string[] = []): Promise<string> {
+  return findProgram("kubectl", except) ?? (await downloadKubectl(`${stateDirectory}/bin`, process, kubectlBuilds));
 }
 
 /** Returns the path of the verified binary in `directory`, and downloads it unless it is already there. */
