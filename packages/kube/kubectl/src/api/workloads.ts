@@ -4,6 +4,7 @@ import { type GroupVersionResource, type KubeObject, resources } from "@lenj/cli
 import { controllerOf } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Invocation } from "../cli/invocation.js";
+import { sortBy } from "../print/order.js";
 import { qualifiedName } from "../print/printer.js";
 
 export interface Workload extends KubeObject {
@@ -34,6 +35,26 @@ export function selectorOf(object: KubeObject): string {
 export function selectedPods(call: Invocation, owner: KubeObject): Promise<corev1.Pod[]> {
   return call.api.list({ type: resources.pods, namespace: owner.metadata?.namespace }, { labelSelector: selectorOf(owner) });
 }
+
+/** The order in which kubectl chooses one pod of a workload. */
+export function healthiestFirst(pods: readonly corev1.Pod[]): corev1.Pod[] {
+  const readySince = ({ status }: corev1.Pod): string | undefined =>
+    status?.conditions?.find((one) => one.type === "Ready" && one.status === "True")?.lastTransitionTime;
+  return sortBy(
+    pods,
+    (pod) => pod.metadata?.deletionTimestamp !== undefined,
+    (pod) => pod.spec?.nodeName === undefined,
+    (pod) => pod.status?.phase === "Pending",
+    (pod) => readySince(pod) === undefined,
+    (pod) => readySince(pod) ?? "",
+    (pod) => -Math.max(0, ...(pod.status?.containerStatuses ?? []).map(({ restartCount }) => restartCount)),
+    (pod) => pod.metadata?.creationTimestamp ?? "",
+  );
+}
+
+/** The container that the pod names as its default. */
+export const annotatedContainer = ({ metadata, spec }: corev1.Pod): string | undefined =>
+  spec?.containers.find(({ name }) => name === metadata?.annotations?.["kubectl.kubernetes.io/default-container"])?.name;
 
 export async function listControlled<T extends KubeObject>(call: Invocation, owner: KubeObject, type: GroupVersionResource): Promise<T[]> {
   const selected = await call.api.list<T>({ type, namespace: owner.metadata?.namespace }, { labelSelector: selectorOf(owner) });

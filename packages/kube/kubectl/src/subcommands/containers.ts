@@ -5,11 +5,10 @@ import { isPodFinished } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
 import { pathOf, retryDelayMs } from "../api/api.js";
 import { fetchTargets } from "../api/targets.js";
-import { nameOf, selectedPods } from "../api/workloads.js";
+import { annotatedContainer, healthiestFirst, nameOf, selectedPods } from "../api/workloads.js";
 import { UsageError } from "../cli/errors.js";
 import type { Invocation } from "../cli/invocation.js";
 import { noEffect, type Subcommand, selectorFlag } from "../cli/subcommand.js";
-import { sortBy } from "../print/order.js";
 import { timedOut } from "./wait.js";
 
 export const containerFlags = {
@@ -98,29 +97,19 @@ export async function findPods(call: Invocation, subject: string | undefined): P
   const objects = (await fetchTargets<corev1.Pod>(call, args)).map(({ object }) => object);
   const [owner] = objects;
   if (owner === undefined || owner.kind === "Pod") return objects;
-  const readySince = ({ status }: corev1.Pod): string | undefined =>
-    status?.conditions?.find((one) => one.type === "Ready" && one.status === "True")?.lastTransitionTime;
   for (let leftMs = call.flags.durationMs("pod-running-timeout") ?? 20_000; leftMs >= 0; leftMs -= retryDelayMs) {
-    const pods = sortBy(
-      await selectedPods(call, owner),
-      (pod) => pod.metadata?.deletionTimestamp !== undefined,
-      (pod) => pod.spec?.nodeName === undefined,
-      (pod) => pod.status?.phase === "Pending",
-      (pod) => readySince(pod) === undefined,
-      (pod) => readySince(pod) ?? "",
-      (pod) => -Math.max(0, ...(pod.status?.containerStatuses ?? []).map(({ restartCount }) => restartCount)),
-      (pod) => pod.metadata?.creationTimestamp ?? "",
-    );
+    const pods = healthiestFirst(await selectedPods(call, owner));
     if (pods.length > 0) return pods;
     await delay(call.io.clock, retryDelayMs, call.io.signal);
   }
   throw new Error(timedOut);
 }
 
-export function defaultContainer(call: Invocation, { metadata, spec }: corev1.Pod): string {
+export function defaultContainer(call: Invocation, pod: corev1.Pod): string {
+  const annotated = annotatedContainer(pod);
+  if (annotated !== undefined) return annotated;
+  const { spec } = pod;
   const names = spec?.containers.map(({ name }) => name) ?? [];
-  const annotated = metadata?.annotations?.["kubectl.kubernetes.io/default-container"] ?? "";
-  if (names.includes(annotated)) return annotated;
   for (const { name } of spec?.ephemeralContainers ?? []) names.push(`${name} (ephem)`);
   for (const { name } of spec?.initContainers ?? []) names.push(`${name} (init)`);
   if (names.length > 1 && !call.flags.is("quiet")) call.warn(`Defaulted container "${names[0]}" out of: ${names.join(", ")}`);

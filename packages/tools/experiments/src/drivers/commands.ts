@@ -7,13 +7,13 @@ import { delimiter, dirname } from "node:path";
 import type { LabClient } from "@lenj/lab";
 import type { Command } from "../experiment.js";
 import { execArguments } from "../run/exec.js";
-import { CommandError } from "../run/ports.js";
+import { CommandError, describeEnd } from "../run/ports.js";
 import { guardSession } from "./command-guard.js";
 
 const outputLengthMax = 64 * 2 ** 20;
 const errorLengthMax = 16 * 1024;
 /** kubectl names an invalid object and its fields in the middle of a long message. */
-const [quotedLengthMax, kubectlLengthMax] = [500, 4_000];
+const kubectlLengthMax = 4_000;
 const hasGroups = process.platform !== "win32";
 
 export interface Tools {
@@ -74,7 +74,7 @@ export class Commands {
     [program = "", ...args]: readonly string[],
     variables: NodeJS.ProcessEnv,
     signal: AbortSignal,
-    lengthMax = quotedLengthMax,
+    lengthMax?: number,
   ): Promise<Started> {
     const env = { ...process.env, ...this.environment.variables, KUBECONFIG: await this.environment.kubeconfig(), ...variables };
     signal.throwIfAborted();
@@ -101,9 +101,7 @@ export class Commands {
         resolve(new CommandError("not-started", `cannot run ${program}: ${error.code === "ENOENT" ? "not found" : error.message}`)),
       );
       child.once("close", (code, name) => {
-        const all = log.trim().replace(/\p{Cc}+/gu, " ");
-        const words = all.length > lengthMax ? `${all.slice(0, lengthMax / 2)} ... ${all.slice(-lengthMax / 2)}` : all;
-        const message = `${name ?? `exit code ${code}`}${words && `: ${words}`}`;
+        const message = describeEnd(name ?? `exit code ${code}`, log, lengthMax);
         resolve(code === 0 && !signal.aborted ? undefined : new CommandError(code ?? "killed", message));
       });
     });

@@ -23,6 +23,7 @@ export interface Environment extends Tools {
   /** What no run here can check. */
   readonly limits: readonly string[];
   readonly readPath: RunPorts["readPath"];
+  readonly exec: RunPorts["exec"];
   readonly streamPath?: RunPorts["streamPath"];
   /** Takes absolute paths. */
   readonly applyDirectly?: RunPorts["applyDirectly"];
@@ -47,6 +48,7 @@ export async function openLabEnvironment(stored: Lab, lab: LabClient): Promise<E
     limits: [],
     readPath: async (path, signal) => readBody(await getRaw(transport, { path, signal })),
     streamPath: async (path, signal) => (await getRaw(transport, { path, signal })).body,
+    exec: (request) => transport.exec(request),
     variables: { LENJ_STATE: state },
     // The namespace that the user or a lesson has selected must not decide where the experiment's objects go.
     kubeconfig: lazily(async () => {
@@ -75,6 +77,7 @@ export async function startInProcessEnvironment(seed: number): Promise<Environme
     client: cluster.client,
     limits: ["containers and the replicated store (the in-process backend has fake nodes and keeps objects in memory)"],
     readPath: () => Promise.reject(new Error("Fake nodes have no kubelet API")),
+    exec: () => Promise.reject(new Error("Fake nodes run no commands")),
     variables: { LENJ_STATE: undefined },
     kubeconfig: lazily(async () => {
       writeFileSync(`${temporary()}/kubeconfig`, await cluster.kubeconfig(), { mode: 0o600 });

@@ -13,7 +13,7 @@ import { runWithin } from "./run-within.js";
 
 /** Paths are relative to `directory`, and commands run in it. */
 export function createHostPorts(environment: Environment, directory: string): RunPorts {
-  const { lab, client, limits, applyDirectly, readPath, streamPath } = environment;
+  const { lab, client, limits, applyDirectly, readPath, streamPath, exec } = environment;
   const clock = new SystemClock();
   const commands = new Commands(environment, directory);
   const network = new ClusterNetwork({ lab, client, clock });
@@ -26,6 +26,7 @@ export function createHostPorts(environment: Environment, directory: string): Ru
     readRunQueue: createRunQueueReader(),
     readPath,
     streamPath,
+    exec,
     runWithin,
     discover: async () => discoverResources(await loadKubeconfig(await environment.kubeconfig())),
     kubectl: (args, signal) => commands.kubectl(args, signal),

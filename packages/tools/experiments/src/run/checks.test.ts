@@ -41,12 +41,19 @@ describe("a metric of a component", () => {
 });
 
 it.each([
-  [undefined, "exit code 1", 0],
-  ["web", "exit code 1: command terminated with exit code 1", 0],
-  ["web", "exit code 1: the server is down", 1],
-])("a command in %s that was missing, and then gave %j, leaves %d blind checks", async (place, later, count) => {
-  const errors = [new CommandError(127, "exit code 127"), new CommandError(1, later)];
-  const { checks } = checksWith({ run: () => Promise.reject(errors.shift()) });
+  [undefined, 1, 0],
+  ["pod/web", 1, 0],
+  ["pod/web", "not-started", 1],
+] as const)("a command in %s that was missing, and then gave %j, leaves %d blind checks", async (place, later, count) => {
+  const errors = [new CommandError(127, "exit code 127"), new CommandError(later, "exit code or none")];
+  const run = () => Promise.reject(errors.shift());
+  const pod = { spec: { containers: [{ name: "a" }] }, status: { containerStatuses: [{ name: "a", state: { running: {} } }] } };
+  const { checks } = checksWith({
+    run,
+    exec: () => run().catch((error) => (typeof error.end === "number" ? error.end : Promise.reject(error))),
+    client: { get: async () => pod },
+    discover: async () => [{ kind: "Pod" }],
+  });
   const check = { type: "run", argv: ["x"], in: place, timeoutMs: 1 };
   while (errors.length > 0) await expect(checks.perform(check as never, signal)).rejects.toThrow("exit code");
   expect(checks.describeUnusable()).toHaveLength(count);

@@ -137,12 +137,12 @@ export class Checks {
     try {
       const output = await (check.in === undefined
         ? withTimeout(ports.clock, check.timeoutMs, signal, (own) => ports.run(check, own))
-        : runInPod(check, ports, signal));
+        : runInPod(check, ports, (kind) => this.#findResource(kind), signal));
       this.#accept(check);
       return output;
     } catch (error) {
       if (!(error instanceof Error)) throw error;
-      if (hasExited(error, check.in)) this.#accept(check);
+      if (hasExited(error)) this.#accept(check);
       if (!isStartFailure(error) || !this.#doubt(check, `a check could not start its command: ${error.message}`)) throw error;
       throw new UnobservedError(error.message, { cause: error });
     }

@@ -1,6 +1,7 @@
 // What a run needs from outside. drivers/host-ports.ts provides it for the command line, and submitted/ports.ts for the dashboard.
 import type { Clock } from "@lenj/base";
 import type { ApiClient, ServedResource } from "@lenj/client";
+import type { RawTransport } from "@lenj/client/raw/transport";
 import type { LabClient } from "@lenj/lab";
 import type { Check, ClientLoad, Command } from "../experiment.js";
 import type { ClientRecord, Series } from "../record.js";
@@ -15,6 +16,13 @@ export class CommandError extends Error {
   ) {
     super(message);
   }
+}
+
+/** How a program ended, with its standard error on one short line. */
+export function describeEnd(end: string, errors: string, lengthMax = 500): string {
+  const all = errors.trim().replace(/\p{Cc}+/gu, " ");
+  const words = all.length > lengthMax ? `${all.slice(0, lengthMax / 2)} ... ${all.slice(-lengthMax / 2)}` : all;
+  return `${end}${words && `: ${words}`}`;
 }
 
 export interface RunPorts {
@@ -37,6 +45,7 @@ export interface RunPorts {
   /** These two return standard output, and reject with a CommandError that has the end of standard error. */
   kubectl(args: readonly string[], signal: AbortSignal): Promise<string>;
   run(command: Command & { readonly namespace: string }, signal: AbortSignal): Promise<string>;
+  readonly exec: RawTransport["exec"];
   /** The value of kubectl's --filename for a file that the experiment names. */
   filenameOf(file: string): string;
   /** For a cluster that ends with the run: applies files to the default namespace without kubectl, and returns their objects' UIDs. */

@@ -65,6 +65,7 @@ export function createSubmissionPorts(access: SubmissionAccess, cwd: string): Ru
     network: access.openNetwork(),
     discover: async () => (await readDiscovery(transport, new AbortController().signal)).resources,
     run: async (inPod, signal) => kubectl(await execArguments(inPod, lab, false), signal),
+    exec: (request) => transport.exec(request),
     filenameOf: (file) => resolvePath(cwd, file),
     startClient: ({ name }) => Promise.reject(new Error(`Cannot start client ${name} from the dashboard`)),
   };
