@@ -73,6 +73,9 @@ describeLab("a lab of upstream's components", () => {
     expect(await lab.mustLenj("why", "pod/app")).toContain("node-1");
   });
 
+  it("has the heartbeat of Lenj's nodes", async () =>
+    expect(await lab.must(["get", "-n=kube-node-lease", "lease/node-1", "-o=jsonpath={.spec.leaseDurationSeconds}"])).toBe("16"));
+
   it("gives a LoadBalancer Service an address", async () => {
     const address = await eventually("an address", () => lab.must(["get", "service/app", "-o=jsonpath={..ingress[0].ip}"]));
     const request = `kubectl exec app -- node -e "fetch('http://${address}:18080').then((r) => r.text()).then(console.log)"`;

@@ -18,6 +18,9 @@ export const overrideArgs = (args: readonly string[], added: readonly string[]):
 
 const withoutFlags = (args: readonly string[], flags: readonly string[]): string[] => args.filter((arg) => !flags.includes(flagOf(arg)));
 
+/** In a node's directory, for the settings of upstream's kubelet that have no flag. */
+export const kubeletDropIns = "kubelet.conf.d";
+
 interface UpstreamFlags {
   /** Flags that only Lenj's component has, or whose values only suit it. */
   readonly without: readonly string[];
@@ -61,7 +64,8 @@ const upstreamFlags: Readonly<Partial<Record<ProcessKind, UpstreamFlags>>> = {
   },
   kubelet: {
     without: ["shutdown-grace-period", "shutdown-grace-period-critical-pods", "preloaded-images-url", "node-lease-duration-seconds"],
-    added: () => [
+    added: ({ host }, { hosts }) => [
+      `--config-dir=${hosts}/${host}/${kubeletDropIns}`,
       "--anonymous-auth=false",
       "--authentication-token-webhook",
       "--authorization-mode=Webhook",

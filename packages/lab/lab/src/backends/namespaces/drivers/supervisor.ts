@@ -32,6 +32,7 @@ import { writeContainerdConfig } from "../nodes/drivers/containerd.js";
 import { prepareNodeDisk } from "../nodes/drivers/node-disk.js";
 import { NodeSandbox, observeProcess } from "../nodes/drivers/node-sandbox.js";
 import { discardSingleOwnerImages, prepareWritableLayers } from "../nodes/drivers/runtime-storage.js";
+import { writeKubeletDropIn } from "../nodes/drivers/upstream-kubelet.js";
 import { SystemPodServer } from "../system-pods/drivers/system-pod-server.js";
 import { SupervisedProcess } from "./supervised-process.js";
 
@@ -179,12 +180,14 @@ export class Supervisor extends LabSupervisor {
     if (this.config.nodeDiskBytes !== undefined) await prepareNodeDisk(directory, this.config.nodeDiskBytes);
     if (this.config.containerRuntime === "containerd")
       writeContainerdConfig(directory, `http://${addresses.address}:${addresses.registryPort}`);
+    const hasOwnKubelet = this.binaryOf(`${host.name}/kubelet`) === undefined;
+    if (!hasOwnKubelet) writeKubeletDropIn(directory);
     const ordinal = controlPlaneNodesOf(this.config).findIndex(({ name }) => name === host.name) + 1;
     if ((this.config.hasSystemPods || this.config.kind) && ordinal > 0)
       await run("nsenter", [`--net=/run/netns/${host.name}`, "nft", "-f", "-"], { input: formatControlPlanePorts(ordinal, this.config) });
     const sandbox = await NodeSandbox.start({ labID: this.config.id, host, directory, cgroups: this.#cgroups, limits, files: this.config });
     this.#sandboxes.set(host.name, sandbox);
-    await this.volumes.onPoweredOn(host.name, sandbox.initPid(), this.binaryOf(`${host.name}/kubelet`) === undefined);
+    await this.volumes.onPoweredOn(host.name, sandbox.initPid(), hasOwnKubelet);
     await this.systemPods?.onPoweredOn(host.name, sandbox.initPid());
   }
 
