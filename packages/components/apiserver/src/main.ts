@@ -1,5 +1,7 @@
 // The api-server: flags → settings → server, until a signal.
+
 import { hostname, networkInterfaces } from "node:os";
+import { posix } from "node:path";
 import { generateUID } from "@lenj/apimachinery";
 import { kubernetesRelease } from "@lenj/base";
 import type { ComponentContext } from "@lenj/component-base";
@@ -56,7 +58,7 @@ async function start(options: APIServerOptions, context: ComponentContext): Prom
   const { logger, clock, random, emulation = { release: kubernetesRelease, gates: {} } } = context;
   const client = createEtcdClient({ endpoints: options.etcdServers, tls: storeTLS(options), logger });
   const certificates = new Certificates(options);
-  const keyRoot = `${options.etcdPrefix.replace(/\/+$/, "")}/`;
+  const keyRoot = posix.join("/", options.etcdPrefix, "/");
   const { storage, close: closeStorage } = openStorage(client, options, keyRoot, context);
   const apiAudiences = options.apiAudiences.length > 0 ? options.apiAudiences : options.serviceAccountApiAudiences;
   const audit = await openAudit(options, context);

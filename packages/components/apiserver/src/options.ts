@@ -235,6 +235,5 @@ export function validateOptions(options: APIServerOptions): string[] {
   if (!options.strictTransportSecurityDirectives.every((directive) => /^(max-age=[^=]*|includeSubDomains|preload)$/.test(directive)))
     problems.push("--strict-transport-security-directives invalid, allowed values: max-age=expireTime, includeSubDomains, preload");
   if (options.minRequestTimeout < 0) problems.push("--min-request-timeout can not be negative value");
-  if (!options.etcdPrefix.startsWith("/")) problems.push("--etcd-prefix must start with a slash");
   return problems;
 }
