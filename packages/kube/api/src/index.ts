@@ -202,3 +202,4 @@ export { isExtendedResource } from "./core/v1/resources/resource-names.js";
 export { keepAllocations as keepServiceAllocations } from "./core/v1/service/strategy.js";
 // For the emulation of releases.
 export { ruleGates, withFeatures } from "./features.js";
+export { deviceRequestsOf } from "./resource/v1/requests.js";

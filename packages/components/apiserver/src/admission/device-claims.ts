@@ -4,6 +4,7 @@
 // D2. The right to write a claim's status is not enough: allocation and reservation are the scheduler's, each device's status its driver's.
 // Source: pkg/registry/resource/utils.go; upstream checks in the storage of claims and templates.
 
+import { deviceRequestsOf } from "@lenj/api";
 import { type FieldError, FieldPath, forbidden, internal, semanticEqual } from "@lenj/apimachinery";
 import { isGateOn } from "@lenj/component-base/emulation";
 import type { resourcev1 } from "@lenj/proto/k8s";
@@ -106,8 +107,8 @@ export function deviceClaims({ reader, authorizer, emulation }: AdmissionDepende
 }
 
 function requestsOf(resource: string, object: KubeObject): readonly resourcev1.DeviceRequest[] {
-  if (resource === "resourceclaims") return (object as Claim).spec?.devices?.requests ?? [];
-  if (resource === "resourceclaimtemplates") return (object as resourcev1.ResourceClaimTemplate).spec?.spec?.devices?.requests ?? [];
+  if (resource === "resourceclaims") return deviceRequestsOf((object as Claim).spec);
+  if (resource === "resourceclaimtemplates") return deviceRequestsOf((object as resourcev1.ResourceClaimTemplate).spec?.spec);
   return [];
 }
 

@@ -1,5 +1,6 @@
 // Refuses claims and classes of devices whose expressions do not compile, when they are written: later, they would keep pods from nodes.
 // Source: pkg/apis/resource/validation validateCELSelector.
+import { deviceRequestsOf } from "@lenj/api";
 import { type FieldError, FieldPath, forbidden, invalid, semanticEqual, tooLong } from "@lenj/apimachinery";
 import { createDeviceEnvironment, formatType } from "@lenj/apimachinery/cel";
 import { utf8Length } from "@lenj/base/bytes";
@@ -25,7 +26,7 @@ export function mistakesOfSelectors(resource: string, object: KubeObject, old: K
 }
 
 function mistakesOfClaim(spec: resourcev1.ResourceClaimSpec | undefined, path: FieldPath): FieldError[] {
-  return (spec?.devices?.requests ?? []).flatMap(({ exactly, firstAvailable = [] }, position) => {
+  return deviceRequestsOf(spec).flatMap(({ exactly, firstAvailable = [] }, position) => {
     // The kind's own validation refuses a request with both, and looks into neither.
     if (exactly !== undefined && firstAvailable.length > 0) return [];
     const at = path.child("devices", "requests").index(position);

@@ -40,6 +40,7 @@ const versionPriorities: Readonly<Record<string, number>> = {
   "/v1": 1,
   "autoscaling/v2": 30,
   "resource.k8s.io/v1": 21,
+  "resource.k8s.io/v1beta1": 9,
   "flowcontrol.apiserver.k8s.io/v1": 21,
 };
 

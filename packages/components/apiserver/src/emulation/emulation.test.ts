@@ -29,6 +29,7 @@ it.each([
   ["1.33", "--feature-gates=ImageVolume=true, PodLevelResources=true"],
   ["1.34", "--feature-gates=DynamicResourceAllocation=false"],
   ["1.36", "--runtime-config=batch/v1=false,api/alpha=false,resource.k8s.io/v1"],
+  ["1.34", "--runtime-config=resource.k8s.io/v1beta1=true,resource.k8s.io/v1beta2=true"],
 ])("accepts in %s: %s", (release, arg) => {
   expect(problemsOf(release, arg)).toEqual([]);
 });
@@ -43,6 +44,7 @@ it.each([
   ["1.36", "--feature-gates=EnvFiles", "missing bool value for EnvFiles"],
   ["1.36", "--runtime-config=scheduling.k8s.io/v1alpha2=true", "scheduling.k8s.io/v1alpha2=true is not supported"],
   ["1.33", "--runtime-config=resource.k8s.io/v1=true", "does not serve this API in Kubernetes 1.33"],
+  ["1.36", "--runtime-config=resource.k8s.io/v1=false,resource.k8s.io/v1beta1=true", "needs the version v1 beside it"],
   ["1.36", "--runtime-config=api/alpha=true", "api/alpha=true is not supported"],
   ["1.36", "--runtime-config=apps/v1=false", "Lenj's components need apps/v1/"],
   ["1.32", "--v=1", "must be 1.33 to 1.37"],

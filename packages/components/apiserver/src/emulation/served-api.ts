@@ -9,8 +9,11 @@ interface Lifecycle {
   /** The first release that has it. */
   readonly since: string;
   readonly gate: string;
-  readonly deprecated?: { readonly since: string; readonly warning: string };
+  readonly isOffByDefault?: true;
+  readonly deprecated?: { readonly since: string; readonly removal: string; readonly successor?: string };
 }
+
+const betaDevices = { since: "1.34", gate: "DynamicResourceAllocation", isOffByDefault: true } as const;
 
 /** By group and version, or by resource. All releases have the other resources. Source: prerelease-lifecycle data of k8s.io/api. */
 const lifecycles: Readonly<Record<string, Lifecycle>> = {
@@ -19,16 +22,15 @@ const lifecycles: Readonly<Record<string, Lifecycle>> = {
   "certificates.k8s.io/v1/clustertrustbundles": { since: "1.37", gate: "ClusterTrustBundle" },
   "resource.k8s.io/v1": { since: "1.34", gate: "DynamicResourceAllocation" },
   "resource.k8s.io/v1/devicetaintrules": { since: "1.37", gate: "DRADeviceTaintRules" },
+  // Upstream's 1.33 has these too, but they are stored as v1 here.
+  "resource.k8s.io/v1beta1": { ...betaDevices, deprecated: { since: "1.35", removal: "1.38" } },
+  "resource.k8s.io/v1beta2": { ...betaDevices, deprecated: { since: "1.36", removal: "1.39" } },
   "storage.k8s.io/v1/volumeattributesclasses": { since: "1.34", gate: "VolumeAttributesClass" },
   "storagemigration.k8s.io/v1": { since: "1.37", gate: "StorageVersionMigrator" },
   "storagemigration.k8s.io/v1beta1": {
     since: "1.35",
     gate: "StorageVersionMigrator",
-    deprecated: {
-      since: "1.37",
-      warning:
-        "storagemigration.k8s.io/v1beta1 StorageVersionMigration is deprecated in v1.37+, unavailable in v1.40+; use storagemigration.k8s.io/v1 StorageVersionMigration",
-    },
+    deprecated: { since: "1.37", removal: "1.40", successor: "storagemigration.k8s.io/v1" },
   },
 };
 
@@ -48,14 +50,20 @@ function lookUp<T>(table: Readonly<Record<string, T>>, declaration: ResourceDecl
 
 export function servedResources(all: readonly ResourceDeclaration[], emulation: Emulation, config: RuntimeConfig): ResourceDeclaration[] {
   const switches = Object.fromEntries(Object.entries(config).map(([key, value]) => [normalKey(key), value]));
-  return all.flatMap((declaration) => {
+  const served = all.flatMap((declaration) => {
     const lifecycle = lookUp(lifecycles, declaration);
     // Upstream's clusters get the metrics API from an add-on, which the wildcards do not affect.
     const isOn = declaration.gvk.group === "metrics.k8s.io" ? switches["metrics.k8s.io/v1beta1"] : lookUp(switches, declaration);
     if (isOn === false) return [];
     if (lifecycle === undefined) return [declaration];
-    const { since, gate, deprecated } = lifecycle;
-    if (emulation.release < since || !isGateOn(gate, emulation)) return [];
-    return [deprecated && emulation.release >= deprecated.since ? { ...declaration, deprecationWarning: deprecated.warning } : declaration];
+    const { since, gate, isOffByDefault, deprecated } = lifecycle;
+    if (emulation.release < since || !isGateOn(gate, emulation) || (isOffByDefault && !isOn)) return [];
+    if (deprecated === undefined || emulation.release < deprecated.since) return [declaration];
+    const { group, version, kind } = declaration.gvk;
+    const advice = deprecated.successor === undefined ? "" : `; use ${deprecated.successor} ${kind}`;
+    const deprecationWarning = `${group}/${version} ${kind} is deprecated in v${deprecated.since}+, unavailable in v${deprecated.removal}+${advice}`;
+    return [{ ...declaration, deprecationWarning }];
   });
+  // The components work on the stored version.
+  return served.filter((one) => !lookUp(lifecycles, one)?.isOffByDefault || served.some(({ gvk }) => gvk === one.storage?.gvk));
 }

@@ -2,6 +2,7 @@
 import { type KubernetesObject, Quantity } from "@lenj/apimachinery";
 import { compareStrings } from "@lenj/base";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
+import { deviceRequestsOf } from "../../../resource/v1/requests.js";
 import { type Amounts, addAmounts, maxAmounts, nothing } from "../resources/amounts.js";
 import { implicitRequestPrefix, isExtendedRequest, podQuota } from "./pod-usage.js";
 import type { QuotaRules } from "./rules.js";
@@ -19,7 +20,7 @@ export const deviceClaimQuota = (list: ListObjects): QuotaRules<resourcev1.Resou
   isCharged: ({ operation, subresource }) => operation === "CREATE" && subresource === "",
   usage: (claim, nowMs) => {
     const usage = new Map(
-      (claim.spec?.devices?.requests ?? [])
+      deviceRequestsOf(claim.spec)
         // Only one alternative is allocated, so each class counts with its largest.
         .map(({ exactly, firstAvailable = [] }) =>
           (exactly === undefined ? firstAvailable : [exactly]).map(devicesOf).reduce(maxAmounts, nothing),
