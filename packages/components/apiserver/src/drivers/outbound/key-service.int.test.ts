@@ -49,6 +49,18 @@ class SmallService {
   }
 }
 
+it("reaches a service on an abstract socket", async () => {
+  const name = `lenj-kms-${process.pid}`;
+  const service = new SmallService(`unix:\0${name}`);
+  await service.start();
+  const connection = connectKeyService({ name, endpoint: `unix:///@${name}`, timeoutMs: 30_000 }, new SeededRandom(1));
+  const status = connection.status().finally(() => {
+    connection.close();
+    service.stop();
+  });
+  expect(await status).toMatchObject({ keyId: "a" });
+});
+
 describe("a key management service", () => {
   const folder = mkdtempSync(`${tmpdir()}/lenj-kms-`);
   const service = new SmallService(`unix://${folder}/kms.sock`);

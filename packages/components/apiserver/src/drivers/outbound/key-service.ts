@@ -9,7 +9,9 @@ import type { KeyService } from "../../encryption/guarded-keys.js";
 const temporary: ReadonlySet<number | undefined> = new Set([status.UNAVAILABLE, status.DEADLINE_EXCEEDED, status.RESOURCE_EXHAUSTED]);
 
 export function connectKeyService({ endpoint, timeoutMs }: KeyServiceSettings, random: Random): KeyService {
-  const client = new KeyManagementServiceClient(endpoint, credentials.createInsecure(), {
+  // "/@" begins the name of an abstract socket. Source: k8s.io/kms pkg/util.
+  const target = endpoint.replace(/^unix:(\/\/)?\/@/, "unix:\0");
+  const client = new KeyManagementServiceClient(target, credentials.createInsecure(), {
     "grpc.default_authority": "localhost",
     "grpc.max_reconnect_backoff_ms": 3_000,
   });
