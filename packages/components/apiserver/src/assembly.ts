@@ -327,7 +327,7 @@ function registerHealth(
     await settings.storage.get(`${settings.keyRoot}health`, { signal: deadline.signal }).finally(() => deadline.cancel());
   });
   const { storage } = settings;
-  if (storage.checkKeys !== undefined) health.register("kms-providers", () => storage.checkKeys?.());
+  if (storage.checkKeys !== undefined) health.register("kms-providers", () => storage.checkKeys?.(), ["healthz", "readyz"]);
   health.register("log", () => {});
   health.register("informer-sync", () => {
     if (!state.feed.isWarm) throw new Error("caches are not synced yet");

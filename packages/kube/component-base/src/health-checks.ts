@@ -3,13 +3,14 @@ import { Counter, Gauge, Registry } from "@lenj/component-base/metrics";
 
 export type HealthEndpoint = "healthz" | "livez" | "readyz";
 
-/** Passes by returning or resolving, fails by throwing or rejecting; the error is logged by callers, never sent. */
+/** Passes by returning or resolving, fails by throwing or rejecting; `text` never has the error. */
 export type HealthCheck = () => void | Promise<void>;
 
 export interface HealthReport {
   readonly healthy: boolean;
   /** Upstream's verbose text: one `[+]name ok` or `[-]name failed: reason withheld` line a check, then the verdict. */
   readonly text: string;
+  readonly errors: readonly unknown[];
 }
 
 /** The checks of one process. */
@@ -51,7 +52,7 @@ export class HealthChecks {
     const included = options.include?.filter((name) => this.#checks.has(name)) ?? [];
     const names = options.only === undefined ? new Set([...this.names(endpoint), ...included]) : [options.only];
     const lines: string[] = [];
-    let healthy = true;
+    const errors: unknown[] = [];
     for (const name of names) {
       if (options.exclude?.includes(name)) {
         lines.push(`[+]${name} excluded: ok`);
@@ -62,14 +63,15 @@ export class HealthChecks {
         lines.push(`[+]${name} ok`);
         this.#count(name, endpoint, true);
       } catch (error) {
-        healthy = false;
+        errors.push(error);
         this.onFailure(name, error);
         lines.push(`[-]${name} failed: reason withheld`);
         this.#count(name, endpoint, false);
       }
     }
+    const healthy = errors.length === 0;
     lines.push(healthy ? `${endpoint} check passed` : `${endpoint} check failed`);
-    return { healthy, text: `${lines.join("\n")}\n` };
+    return { healthy, errors, text: `${lines.join("\n")}\n` };
   }
 
   #count(name: string, type: HealthEndpoint, isOk: boolean): void {

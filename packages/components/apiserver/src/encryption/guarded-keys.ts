@@ -28,7 +28,8 @@ export interface GuardedKeysOptions {
   readonly logger: Logger;
 }
 
-const statusEveryMs = 60_000;
+/** Upstream notices a new key within a minute. */
+const statusEveryMs = 30_000;
 const statusValidMs = 180_000;
 const seedBytes = 32;
 const keyIDBytesMax = 1024;

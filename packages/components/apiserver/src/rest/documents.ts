@@ -1,7 +1,7 @@
 // Paths outside the resource API: discovery, OpenAPI, version, health, metrics.
 
 import { newNotAcceptable } from "@lenj/apimachinery";
-import { getOrInsert } from "@lenj/base";
+import { getOrInsert, messageOf } from "@lenj/base";
 import { type Bytes, decodeUTF8, encodeUTF8 } from "@lenj/base/bytes";
 import { createHash } from "@lenj/base/hash";
 import type { HealthChecks, HealthEndpoint } from "@lenj/component-base";
@@ -116,8 +116,10 @@ async function serveHealth(exchange: Exchange, health: HealthChecks): Promise<bo
     ...(only !== "" && { only }),
     exclude: exchange.query.getAll("exclude"),
   });
-  const isVerbose = exchange.query.has("verbose");
-  await sendText(exchange, report.healthy ? 200 : 500, report.healthy && !isVerbose ? "ok" : report.text);
+  // The path of a single check needs its own permission, and gives the reason.
+  const text = only === "" ? report.text : `internal server error: ${report.errors.map(messageOf).join()}\n`;
+  const isVerbose = only === "" && exchange.query.has("verbose");
+  await sendText(exchange, report.healthy ? 200 : 500, report.healthy && !isVerbose ? "ok" : text);
   return true;
 }
 

@@ -14,6 +14,8 @@ import { watchFile } from "../files/watched-file.js";
 import { connectKeyService } from "../outbound/key-service.js";
 import { EtcdStorage } from "./etcd-storage.js";
 
+const keyCheckEveryMs = 10_000;
+
 export interface OpenedStorage {
   readonly storage: ObjectStorage;
   close(): void;
@@ -53,9 +55,13 @@ export function openStorage(
   const storage = new EncryptedStorage(plain, { rules: read(text), keyRoot, places, draw: randomBytes, logger });
   const isWatched = options.encryptionProviderConfigAutomaticReload;
   const stopWatching = isWatched ? watchFile(file, (content) => storage.replaceRules(read(content)), logger) : () => {};
+  // A key is rotated by writing each object unchanged, which reaches the store only once the new key is known.
+  const checkKeys = (): void => void storage.checkKeys().catch((error: unknown) => logger.warn("A KMS provider is unhealthy", { error }));
+  const checking = setInterval(checkKeys, keyCheckEveryMs).unref();
   return {
     storage,
     close: () => {
+      clearInterval(checking);
       stopWatching();
       for (const keys of services.values()) keys.close();
     },
