@@ -3,14 +3,14 @@
 import type { TaskGroup } from "@lenj/base";
 import { whenAborted } from "@lenj/base";
 import { grpcService, KubernetesService, restService } from "./bootstrap/kubernetes-service.js";
-import { formatIP, type IPRange, isGlobalUnicast, usableAddresses } from "./core/ip-range.js";
+import { isGlobalUnicast } from "./core/ip-range.js";
 import type { ApiFaults } from "./faults/api-faults.js";
 import type { DirectWriter } from "./handlers/direct-writer.js";
 import type { CacheReader } from "./resources/cache-reader.js";
 import type { StoreFeed } from "./resources/store-feed.js";
 import { AllocationRepair } from "./services/repair.js";
 import type { ServiceAllocators } from "./services/service-extension.js";
-import { DefaultServiceCIDR } from "./services/service-ranges.js";
+import { DefaultServiceCIDR, kubernetesAddress } from "./services/service-ranges.js";
 import type { APIServerSettings, ServerContext } from "./settings.js";
 
 export interface BackgroundParts {
@@ -31,7 +31,7 @@ export function startBackground(tasks: TaskGroup, parts: BackgroundParts): { lea
   const { clock, logger } = context;
   const { storage, keyRoot, advertiseAddress: address, kubernetesServiceNodePort: nodePort } = settings;
   const shared = { storage, keyRoot, reader, writer, clock, logger, address };
-  const clusterIP = firstAddress(settings.serviceRanges[0] as IPRange);
+  const clusterIP = kubernetesAddress(settings.serviceRanges);
   const services = [new KubernetesService({ ...shared, ...restService, port, clusterIP, nodePort })];
   // No pod reaches a server on loopback.
   if (grpcPort !== undefined && isGlobalUnicast(address))
@@ -52,10 +52,6 @@ export function startBackground(tasks: TaskGroup, parts: BackgroundParts): { lea
     await repair.run(signal);
   });
   return { leave: (signal) => Promise.all(services.map((service) => service.leave(signal))) };
-}
-
-function firstAddress(range: IPRange): string {
-  return formatIP(usableAddresses(range).first, range.family);
 }
 
 export async function warm(feed: StoreFeed, signal: AbortSignal): Promise<void> {

@@ -8,7 +8,7 @@ import { ignoring } from "@lenj/base";
 import type { networkingv1 } from "@lenj/proto/k8s";
 import type { ObjectReader, ObjectWriter } from "../auth/ports.js";
 import { formatIP, type IPFamily, type IPRange, isUsable, parseIP, staticBand, usableAddresses } from "../core/ip-range.js";
-import type { ServiceRanges } from "./service-ranges.js";
+import { kubernetesAddress, type ServiceRanges } from "./service-ranges.js";
 
 export type AllocationErrorCode = "TAKEN" | "OUT_OF_RANGE" | "FULL";
 
@@ -87,13 +87,15 @@ export class AddressAllocator {
   async #search(low: bigint, length: bigint, owner: AddressOwner): Promise<string | undefined> {
     const limit = Number(length > 0x7fff_ffffn ? 0x7fff_ffffn : length);
     if (limit <= 0) return undefined;
+    // A client can be quicker than the server's own first write.
+    const reserved = kubernetesAddress(this.tools.ranges.configured);
     let start = this.tools.random.below(limit);
     // A small range is walked through as a whole, a large one from several places.
     const walk = Math.min(limit, probesPerStart * startsMax);
     for (let step = 0; step < walk; step += 1) {
       if (step > 0 && step % probesPerStart === 0 && limit > walk) start = this.tools.random.below(limit);
       const name = formatIP(low + BigInt((start + step) % limit), this.family);
-      if (this.tools.reader.get(ipAddresses, undefined, name) !== undefined) continue;
+      if (name === reserved || this.tools.reader.get(ipAddresses, undefined, name) !== undefined) continue;
       if (await this.#create(name, owner)) return name;
     }
     return undefined;

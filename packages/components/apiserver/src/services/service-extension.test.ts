@@ -75,3 +75,12 @@ it("takes the single address of a pod and the single range of a node where the p
   const created = await front.request("POST", "/api/v1/nodes", { body: node });
   expect((created.document as { spec: object }).spec).toMatchObject({ podCIDR: "10.1.0.0/24", podCIDRs: ["10.1.0.0/24"] });
 });
+
+it("leaves the first address to the Service kubernetes, also before that exists", async () => {
+  await test.close();
+  test = await startTestAssembly({ declarations: builtinResources, serviceRanges: [parseIPRange("10.96.0.0/30")] });
+  front = new TestFront(test);
+  expect(await write("POST", {})).toMatchObject({ clusterIP: "10.96.0.2" });
+  const body = { metadata: { name: "b" }, spec: { ports: [{ port: 80 }] } };
+  expect((await front.request("POST", services, { body })).document).toMatchObject({ message: expect.stringContaining("range is full") });
+});

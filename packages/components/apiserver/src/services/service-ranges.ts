@@ -8,12 +8,18 @@ import { formatTime, hasReason, isStatusError } from "@lenj/apimachinery";
 import { type Clock, ignoring, type Logger, pause } from "@lenj/base";
 import type { networkingv1 } from "@lenj/proto/k8s";
 import type { ObjectReader } from "../auth/ports.js";
-import { type IPFamily, type IPRange, parseIPRange } from "../core/ip-range.js";
+import { formatIP, type IPFamily, type IPRange, parseIPRange, usableAddresses } from "../core/ip-range.js";
 import type { DirectWriter } from "../handlers/direct-writer.js";
 
 const serviceCIDRs = { group: "networking.k8s.io", resource: "servicecidrs" } as const;
 const defaultName = "kubernetes";
 const intervalMs = 10_000;
+
+/** Of the Service `kubernetes`. */
+export function kubernetesAddress(configured: readonly IPRange[]): string {
+  const primary = configured[0] as IPRange;
+  return formatIP(usableAddresses(primary).first, primary.family);
+}
 
 export class ServiceRanges {
   constructor(
