@@ -143,6 +143,17 @@ describe("scheduling loop", () => {
     expect(client.objects(resources.persistentVolumeClaims)[0]?.metadata?.annotations).toEqual({
       "volume.kubernetes.io/selected-node": "n1",
     });
+    // The pod follows the claim's status, which the controller writes last.
+    const change = async (body: object, options = {}): Promise<string | undefined> => {
+      await client.patch(resources.persistentVolumeClaims, key, { type: "merge", body }, options);
+      await pass(100);
+      return read("db")?.spec?.nodeName;
+    };
+    await client.seed(resources.persistentVolumes, { metadata: { name: "pv" } });
+    await change({ status: { phase: "Pending" } }, { subresource: "status" });
+    const annotations = { "pv.kubernetes.io/bind-completed": "yes" };
+    expect(await change({ metadata: { annotations }, spec: { volumeName: "pv" } })).toBeUndefined();
+    expect(await change({ status: { phase: "Bound" } }, { subresource: "status" })).toBe("n1");
     await close();
   });
 

@@ -151,6 +151,7 @@ function bindingCheck(
       fail(`ClaimRef got reset for pv "${chosen.metadata?.name ?? ""}"`);
     if (volume !== undefined && !isReachableFrom(volume, node))
       fail(`pv "${volumeName}" node affinity doesn't match node "${node.name}": no matching NodeSelectorTerms`);
-    return volume !== undefined && now.metadata?.annotations?.[bindCompleted] !== undefined;
+    // Upstream reads only the annotation, but once a second, and so in practice binds the pod after the claim's status is written.
+    return volume !== undefined && now.metadata?.annotations?.[bindCompleted] !== undefined && now.status?.phase !== "Pending";
   };
 }
