@@ -5,6 +5,7 @@
 // C3. Nothing is pruned or defaulted here (see versions.ts).
 // C4. An object in a version that the definition no longer has cannot be converted.
 // Source: k8s.io/apiextensions-apiserver pkg/apiserver/conversion.
+
 import {
   cloneJSON,
   FieldPath,
@@ -17,7 +18,7 @@ import {
   validateAnnotations,
   validateLabels,
 } from "@lenj/apimachinery";
-import { equalJSON } from "@lenj/base";
+import { equalJSON, unlessAborted } from "@lenj/base";
 import type { apiextensionsv1 } from "@lenj/proto/k8s";
 import type { WebhookCaller } from "../core/webhook.js";
 import type { Awaitable } from "../resources/version-form.js";
@@ -62,7 +63,8 @@ export function convertByWebhook({ webhook, caller, newUID }: WebhookConversion)
       apiVersion: `apiextensions.k8s.io/${reviewVersion}`,
       request: { uid, desiredAPIVersion, objects },
     };
-    const answer = await caller.call(webhook.clientConfig ?? {}, review, { timeoutMs: webhookTimeoutMs, signal });
+    // As upstream, the call outlives a client that leaves.
+    const answer = await unlessAborted(caller.call(webhook.clientConfig ?? {}, review, { timeoutMs: webhookTimeoutMs }), signal);
     const converted = convertedObjects(answer, { uid, reviewVersion, count: objects.length });
     return converted.map((object, position) => restoreMetadata(objects[position] as KubernetesObject, object, desiredAPIVersion));
   };
