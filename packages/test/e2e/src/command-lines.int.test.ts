@@ -8,13 +8,13 @@ const require = createRequire(import.meta.url);
 /** By program: wrong flags of three kinds (unknown, unreadable, refused by validation), and a part of each problem's text. */
 const mistakes: Readonly<Record<string, { readonly args: readonly string[]; readonly problems: readonly string[] }>> = {
   apiserver: {
-    args: ["--secure-port=70000", "--grpc-port=x", "--etcd-certfile=a", "--etcd-prefix=registry", "--cert-dir="],
+    args: ["--secure-port=70000", "--grpc-port=x", "--etcd-certfile=a", "--min-request-timeout=-1", "--cert-dir="],
     problems: [
       "--secure-port 70000 must be between 0 and 65535, inclusive",
       'invalid argument "x" for "--grpc-port" flag',
       "--etcd-servers must be specified",
       "--etcd-certfile and --etcd-keyfile must be given together",
-      "--etcd-prefix must start with a slash",
+      "--min-request-timeout can not be negative value",
       "--tls-cert-file and --tls-private-key-file, or --cert-dir, must be given",
     ],
   },
