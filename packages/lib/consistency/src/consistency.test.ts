@@ -1,5 +1,5 @@
 import { SeededRandom } from "@lenj/base";
-import { checkConsistency, type Model, models, type Operation, parseHistory } from "./index.js";
+import { checkConsistency, type Model, type Operation, parseHistory } from "./index.js";
 import { toAccesses } from "./register/access.js";
 import { Search } from "./register/search.js";
 import { initialStates, simulate, step } from "./testing/simulate.js";
@@ -13,7 +13,7 @@ const serial = (text: string): string[] =>
   });
 
 /** The definition of linearizability: tries every order. */
-function hasOrder(model: Model, state: unknown, left: readonly Operation[], seen = new Set<string>()): boolean {
+function hasOrder(model: Exclude<Model, "list-append">, state: unknown, left: readonly Operation[], seen = new Set<string>()): boolean {
   const deadline = Math.min(...left.filter(({ outcome }) => outcome === "ok").map(({ completed }) => completed));
   if (!Number.isFinite(deadline)) return true;
   if (seen.size === seen.add(`${state} ${left.map(({ invoked }) => invoked)}`).size) return false;
@@ -31,7 +31,7 @@ function hasOrder(model: Model, state: unknown, left: readonly Operation[], seen
   });
 }
 
-it.each(models)("judges a %s as an exhaustive search does", (model) => {
+it.each(["register", "set", "counter"] as const)("judges a %s as an exhaustive search does", (model) => {
   const runs = Number(process.env["LENJ_HISTORIES"] ?? 3_000);
   const wrong: number[] = [];
   let violated = 0;

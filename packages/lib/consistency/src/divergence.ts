@@ -13,7 +13,7 @@ const shownMax = 3;
 
 /** One anomaly for each process whose last read lacks such a write, unless all lack the same: then those are simply lost. */
 export function findDivergence(operations: readonly Operation[], model: Model, { writtenBy, readAfter }: Settling): Anomaly[] {
-  if (model === "register") return [];
+  if (model !== "set" && model !== "counter") return [];
   return [...groupBy(operations, ({ key }) => key)].flatMap(([key, some]) => {
     const writes = some.filter(({ f, outcome, completed }) => f === "add" && outcome === "ok" && completed <= writtenBy);
     const lastReads = new Map(some.filter((one) => isCompletedRead(one) && one.invoked > readAfter).map((read) => [read.process, read]));

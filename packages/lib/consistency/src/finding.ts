@@ -1,7 +1,9 @@
 // What the check of one key finds.
 import type { Operation } from "./history.js";
 
-export type AnomalyKind = "lost write" | "stale read" | "unexpected value" | "not linearizable" | "members diverged";
+export type CycleKind = "G0" | "G1c" | "G-single" | "G-nonadjacent" | "G2-item" | "real-time cycle";
+type TransactionKind = CycleKind | "G1a" | "G1b" | "internal" | "incompatible order" | "lost update";
+export type AnomalyKind = "lost write" | "stale read" | "unexpected value" | "not linearizable" | "members diverged" | TransactionKind;
 
 export interface Anomaly {
   readonly kind: AnomalyKind;
@@ -10,6 +12,8 @@ export interface Anomaly {
   readonly operation: Operation;
   /** The operations that contradict it. */
   readonly witnesses: readonly Operation[];
+  /** Each transaction must precede the next, and the last the first. `text` says why. */
+  readonly cycle?: readonly { readonly operation: Operation; readonly type: string; readonly text: string }[];
 }
 
 export interface Findings {

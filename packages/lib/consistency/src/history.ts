@@ -1,15 +1,17 @@
 // Reads a history: JSON lines in which a client reports each operation before it sends it, and again when it has the result.
 // The order of the lines is the order in real time. The keys are Jepsen's.
 
-export const models = ["register", "set", "counter"] as const;
+import { type Step, StepReader } from "./transactions/steps.js";
+
+export const models = ["register", "set", "counter", "list-append"] as const;
 export type Model = (typeof models)[number];
 
 export interface Operation {
   readonly process: string;
   /** Each key is a register, set or counter of its own. */
   readonly key: string;
-  readonly f: "read" | "write" | "cas" | "add";
-  /** The argument; of a read, its result. */
+  readonly f: "read" | "write" | "cas" | "add" | "txn";
+  /** The argument; of a read, its result; of a transaction, its steps. */
   readonly value: unknown;
   /** `fail`: it certainly had no effect. `unknown`: it may take effect at any later time, or never. */
   readonly outcome: "ok" | "fail" | "unknown";
@@ -32,6 +34,7 @@ const functionsOf: Readonly<Record<Model, readonly Operation["f"][]>> = {
   register: ["read", "write", "cas"],
   set: ["read", "add"],
   counter: ["read", "add"],
+  "list-append": ["txn"],
 };
 const outcomes = new Map<unknown, Operation["outcome"]>([
   ["ok", "ok"],
@@ -50,6 +53,7 @@ export function parseHistory(lines: readonly string[], model: Model): History {
 export function createHistoryReader(model: Model): (lines: readonly string[]) => History {
   const operations: Operation[] = [];
   const open = new Map<string, Operation>();
+  const steps = new StepReader();
   let count = 0;
   let problem: string | undefined;
   const onLine = (line: Line, number: number): void => {
@@ -61,6 +65,7 @@ export function createHistoryReader(model: Model): (lines: readonly string[]) =>
       if (started !== undefined)
         throw new Error(`process ${process} has not completed line ${started.invoked}. Give each concurrent operation its own "process".`);
       const operation: Operation = { process, ...readCall(line, model), outcome: "unknown", invoked: number, completed: 0 };
+      if (operation.f === "txn") steps.checkCall(operation.value);
       operations.push(operation);
       open.set(process, operation);
       return;
@@ -71,7 +76,9 @@ export function createHistoryReader(model: Model): (lines: readonly string[]) =>
     if (started === undefined) throw new Error(`process ${process} has not invoked an operation`);
     if ((line.f ?? started.f) !== started.f || nameOf(line.key ?? started.key) !== started.key)
       throw new Error(`"f" or "key" differs from the invocation in line ${started.invoked}`);
-    const value = started.f === "read" && outcome === "ok" ? readResult(line.value, model) : started.value;
+    let { value } = started;
+    if (outcome === "ok" && started.f === "read") value = readResult(line.value, model);
+    if (outcome === "ok" && started.f === "txn") value = steps.readResult(line.value, value as Step[]);
     Object.assign(started, { outcome, value, completed: number }, Boolean(line.error) && { error: nameOf(line.error) });
     if (outcome === "fail" && (line.conflict === true || (started.f === "cas" && !line.error)))
       Object.assign(started, { isConflict: true });
@@ -127,6 +134,11 @@ export function identityOf(value: unknown): string {
   return `{${fields.sort().join(",")}}`;
 }
 
+const hasStep = ({ value }: Operation, f: Step[0]): boolean => (value as Step[]).some((step) => step[0] === f);
+/** A transaction can be both. */
+export const isRead = (operation: Operation): boolean => (operation.f === "txn" ? hasStep(operation, "r") : operation.f === "read");
+export const isWrite = (operation: Operation): boolean => (operation.f === "txn" ? hasStep(operation, "append") : !isRead(operation));
+
 const shownLengthMax = 60;
 
 export function formatValue(value: unknown): string {
@@ -134,6 +146,18 @@ export function formatValue(value: unknown): string {
   return text.length > shownLengthMax ? `${text.slice(0, shownLengthMax)}...` : text;
 }
 
-/** "write 3", "read 3" */
-export const formatOperation = ({ f, value, outcome }: Operation): string =>
-  f === "read" && outcome !== "ok" ? f : `${f} ${formatValue(value)}`;
+/** Of a list in a transaction. Its end is what matters. */
+const elementsShownMax = 5;
+
+function formatStep([f, key, argument]: Step, isCompleted: boolean): string {
+  if (f === "append") return `append ${formatValue(key)} ${formatValue(argument)}`;
+  const elements = argument ?? [];
+  const shown = [...(elements.length > elementsShownMax ? ["..."] : []), ...elements.slice(-elementsShownMax).map(formatValue)];
+  return `r ${formatValue(key)}${isCompleted ? ` [${shown.join(",")}]` : ""}`;
+}
+
+/** "write 3", "read 3", "r 1 [2], append 1 3" */
+export function formatOperation({ f, value, outcome }: Operation): string {
+  if (f === "txn") return (value as Step[]).map((step) => formatStep(step, outcome === "ok")).join(", ");
+  return f === "read" && outcome !== "ok" ? f : `${f} ${formatValue(value)}`;
+}

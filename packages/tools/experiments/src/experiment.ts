@@ -1,6 +1,6 @@
 // An experiment: load on a lab, faults at given times, and what must hold. As a file has it, with durations in milliseconds.
 import type { Chaos, Schedule } from "@lenj/chaos-mesh";
-import type { Model } from "@lenj/consistency";
+import type { Isolation, Model } from "@lenj/consistency";
 import type { Fault, PodSelection } from "@lenj/faults";
 import type { StoreAccess } from "./stores/store.js";
 
@@ -73,6 +73,8 @@ export interface ClientLoad extends Command {
   readonly name: string;
   readonly namespace: string;
   readonly model: Model;
+  /** Only of the model list-append. */
+  readonly isolation?: Isolation;
   /** HOST:PORT in the cluster, by the environment variable that receives its address on the host. */
   readonly forward: Readonly<Record<string, string>>;
   /** In place of `argv`, the built-in client. `passwordFrom` is SECRET/KEY. */

@@ -2,7 +2,7 @@
 //
 // R1. Texts are only for the report. A verdict depends on the codes, flags and numbers beside them.
 
-import type { Model } from "@lenj/consistency";
+import type { Isolation, Model } from "@lenj/consistency";
 import type { Fault, PowerCut } from "@lenj/faults";
 import type { EventCode } from "@lenj/lab";
 import type { Allowance } from "./experiment.js";
@@ -36,6 +36,8 @@ export interface Series {
 export interface ClientRecord {
   readonly name: string;
   readonly model: Model;
+  /** Only of the model list-append. */
+  readonly isolation?: Isolation;
   /** Its output goes through `kubectl exec`. */
   readonly isInPod?: boolean;
   /** Where its store may be. Absent: anywhere. */

@@ -1,6 +1,6 @@
 // The `lenj experiment` commands that read only files: validate, judge, compare and check-history. Each returns its exit code.
-import { plural } from "@lenj/base";
-import { checkConsistency, type Model, parseHistory } from "@lenj/consistency";
+import { groupBy, plural } from "@lenj/base";
+import { checkConsistency, drawCycle, type Isolation, isolationDefault, type Model, parseHistory, simplestOf } from "@lenj/consistency";
 import { loadExperiment } from "@lenj/experiments/drivers/experiment-file";
 import { checkReportFile, writeReportFile } from "@lenj/experiments/drivers/report-files";
 import { judgeRun, keptRuns, readRun, startSearchClock } from "@lenj/experiments/drivers/saved-run";
@@ -68,17 +68,25 @@ export function compare(first: string, second: string): void {
   say(`A: ${first}\nB: ${second}\n\n${formatTable(["", "A", "B"], rows).trimEnd()}`);
 }
 
-export function checkHistoryFile(file: string, model: Model): number {
+export function checkHistoryFile(file: string, model: Model, isolation: Isolation | undefined): number {
+  if (isolation !== undefined && model !== "list-append") throw new Error("--isolation needs --model list-append");
   const history = parseHistory(readUserText(file, historyBytesMax).split(/\r\n?|\n/), model);
-  const { anomalies, inconclusive } = checkConsistency(history, model, { isTimeUp: startSearchClock() });
+  const { anomalies, inconclusive } = checkConsistency(history, model, { isTimeUp: startSearchClock(), isolation });
+  const cycles = [...groupBy(anomalies, ({ kind }) => kind).values()]
+    .map(simplestOf)
+    .flatMap((shortest) => (shortest.cycle ? [`The shortest ${shortest.kind}:`, ...drawCycle(shortest)] : []));
   const lines = anomalies.map(({ kind, text, operation, witnesses }) => {
-    const others = witnesses.map(({ invoked }) => `line ${invoked}`).join(", ");
+    const others = abridge(witnesses.map(({ invoked }) => `line ${invoked}`)).join(", ");
     return `${file}:${operation.invoked}: ${kind}: ${text}${others && ` (see ${others})`}`;
   });
-  for (const line of [...abridge(lines, anomaliesShownMax), ...abridge(inconclusive).map((text) => `UNPROVEN: ${text}`)]) say(line);
+  for (const line of [...abridge(lines, anomaliesShownMax), ...cycles, ...abridge(inconclusive).map((text) => `UNPROVEN: ${text}`)])
+    say(line);
   const result = anomalies.length > 0 ? "FAILED" : inconclusive.length > 0 ? "INCONCLUSIVE" : "PASSED";
-  say(
-    `${result}: ${plural(history.operations.length, "operation")} on a ${model}${anomalies.length > 0 ? `; ${summarize(anomalies)}` : ""}`,
-  );
+  const { length } = history.operations;
+  const subject =
+    model === "list-append"
+      ? `${plural(length, "transaction")} at ${isolation ?? isolationDefault}`
+      : `${plural(length, "operation")} on a ${model}`;
+  say(`${result}: ${subject}${anomalies.length > 0 ? `; ${summarize(anomalies)}` : ""}`);
   return exitCodes[result];
 }

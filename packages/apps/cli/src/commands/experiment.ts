@@ -1,5 +1,5 @@
 import { messageOf } from "@lenj/base";
-import type { Model } from "@lenj/consistency";
+import type { Isolation, Model } from "@lenj/consistency";
 import type { BackendName } from "@lenj/lab";
 import { type Command, Option } from "commander";
 import { collect, parseCount, parseMilliseconds } from "../arguments.js";
@@ -107,15 +107,23 @@ function addFileCommands(experiment: Command, program: Command): void {
     .action(async () => (await import("../actions/schema.js")).printSchema("experiment", program));
   experiment
     .command("check-history")
-    .description("check a recorded history of operations for linearizability; exit codes as for `run`")
+    .description("check a recorded history of operations for linearizability or isolation; exit codes as for `run`")
     .argument("<file>", "JSON lines, or - for standard input")
     .addOption(
       new Option("--model <name>", "what the operations act on")
-        .choices(["register", "set", "counter"] satisfies Model[])
+        .choices(["register", "set", "counter", "list-append"] satisfies Model[])
         .default("register"),
     )
-    .action(async (file: string, { model }: { model: Model }) => {
-      await conclude(async () => (await files()).checkHistoryFile(file, model));
+    .addOption(
+      new Option("--isolation <level>", "for list-append (default: strict-serializable)").choices([
+        "read-committed",
+        "snapshot-isolation",
+        "serializable",
+        "strict-serializable",
+      ] satisfies Isolation[]),
+    )
+    .action(async (file: string, { model, isolation }: { model: Model; isolation?: Isolation }) => {
+      await conclude(async () => (await files()).checkHistoryFile(file, model, isolation));
     });
 }
 

@@ -1,6 +1,8 @@
 // Histories of a simulated store, in which each operation takes effect at a random moment while it is in flight.
 import type { Random } from "@lenj/base";
-import type { Model } from "../history.js";
+import type { Model as AnyModel } from "../history.js";
+
+type Model = Exclude<AnyModel, "list-append">;
 
 export interface Simulation {
   readonly model: Model;

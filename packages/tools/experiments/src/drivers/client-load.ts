@@ -103,7 +103,7 @@ export class HistoryClient implements RunningClient {
   }
 
   async finish(startMs: number, signal: AbortSignal): Promise<{ record: ClientRecord; failures: string[] }> {
-    const { name, model, in: pod } = this.load;
+    const { name, model, isolation, in: pod } = this.load;
     this.#isFinishing = true;
     this.started.child.stdin.end();
     await withTimeout(clock, exitMsMax, signal, () => this.started.ended).catch(() => {
@@ -114,6 +114,7 @@ export class HistoryClient implements RunningClient {
       record: {
         name,
         model,
+        ...(isolation && { isolation }),
         ...(pod !== undefined && { isInPod: true }),
         ...namespacesOfClient(this.load),
         lines: [...this.#lines],

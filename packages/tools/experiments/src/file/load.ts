@@ -1,5 +1,5 @@
 // What an experiment measures (requests, writes, clients and probes), and the bounds on it. Pure.
-import { models } from "@lenj/consistency";
+import { isolationDefault, isolationLevels, models } from "@lenj/consistency";
 import { defined } from "@lenj/lab";
 import {
   type Bounds,
@@ -108,18 +108,23 @@ const client = shape(
     fields: {
       name,
       model: oneOf(models).required("What its history is checked against.", "set"),
+      isolation: oneOf(isolationLevels).optional(`Only for list-append. Default: ${isolationDefault}.`),
       namespace,
       forward: forward.optional("Each variable gets a local address that leads there. Only on the host."),
       expect: mappingOf(clientBounds, "Bounds on its operations. `availability` and `recovery` apply to each kind of operation."),
     },
   },
-  ({ name, model, forward = {}, expect, namespace: given }, reader, context: LoadContext): ClientLoad => {
+  ({ name, model, isolation, forward = {}, expect, namespace: given }, reader, context: LoadContext): ClientLoad => {
     const namespace = given ?? context.namespace;
     if (reader.has("forward") && reader.has("in")) reader.report(["forward"], "applies only on the host; a pod reaches Services directly");
     const limits = expect() ?? {};
-    if (limits.allowsStaleReads && model === "register") reader.report(["expect", "staleReads"], "applies only to a set or a counter");
+    const hasTransactions = model === "list-append";
+    if (isolation !== undefined && !hasTransactions) reader.report(["isolation"], "applies only to the model list-append");
+    if (limits.allowsStaleReads && (model === "register" || hasTransactions))
+      reader.report(["expect", "staleReads"], "applies only to a set or a counter");
     register(reader, "client", name, limits, context);
-    return { name, namespace, model, forward, ...command.read(reader, namespace) };
+    const level = hasTransactions && { isolation: isolation ?? isolationDefault };
+    return { name, namespace, model, ...level, forward, ...command.read(reader, namespace) };
   },
 );
 

@@ -7,9 +7,12 @@ import {
   findDivergence,
   formatOperation,
   formatValue,
+  isRead,
+  isWrite,
   type Model,
   type Operation,
   parseHistory,
+  simplestOf,
 } from "@lenj/consistency";
 import type { Bounds } from "../experiment.js";
 import { reasonsOf } from "../reasons.js";
@@ -34,7 +37,7 @@ export interface ClientFigures extends RequestFigures {
   readonly unknown: number;
   readonly conflicts: number;
   readonly reads: number;
-  /** "linearizable", "undecided", or the number of anomalies of each kind. */
+  /** "linearizable", an isolation level, "undecided", or the number of anomalies of each kind. */
   readonly consistency: string;
   /** Every acknowledged write that is known to be lost. A counter cannot tell which ones. */
   readonly lostWrites: readonly Pick<Operation, "key" | "value">[];
@@ -48,21 +51,22 @@ export function judgeClient(
   { endedMs, healedMs = Number.POSITIVE_INFINITY }: Partial<Pick<ExperimentRecord, "healedMs">> & Pick<ExperimentRecord, "endedMs">,
   isTimeUp: () => boolean,
 ): { checks: Check[]; figures: ClientFigures; affected: Affected[] } {
-  const { name, model } = client;
+  const { name, model, isolation } = client;
+  const promise = isolation ?? "linearizable";
   const subject = `client ${name}`;
   const history = parseHistory(client.lines, model);
   const { operations } = history;
   const lineAt = (atMs: number): number => countBefore(client.timesMs, (ms) => ms <= atMs);
-  const { anomalies: seen, inconclusive } = checkConsistency(history, model, { isTimeUp });
+  const { anomalies: seen, inconclusive } = checkConsistency(history, model, { isTimeUp, isolation });
   const anomalies = [...seen, ...findDivergence(operations, model, { writtenBy: lineAt(endedMs), readAfter: lineAt(healedMs) })];
-  const writes = operations.filter(({ f }) => f !== "read");
+  const writes = operations.filter(isWrite);
   const isPartial = model === "counter" && writes.some(({ value }) => Number(value) > 1);
-  const consistency = summarize(anomalies) || (inconclusive.length > 0 ? "undecided" : isPartial ? "no anomaly" : "linearizable");
+  const consistency = summarize(anomalies) || (inconclusive.length > 0 ? "undecided" : isPartial ? "no anomaly" : promise);
   const forbidden = anomalies.filter(({ kind }) => !(bounds.allowsStaleReads && kind === "stale read"));
   const check = decide(
     { subject, name: "consistency", measured: consistency },
     {
-      expected: bounds.allowsStaleReads ? "no lost write" : "linearizable",
+      expected: bounds.allowsStaleReads ? "no lost write" : promise,
       isMet: [forbidden.length === 0, inconclusive.length === 0],
       findings: () => [...groupBy(forbidden, ({ kind }) => kind).values()].map((some) => findingOf(some, operations, client)),
       reasons: () => reasonsOf("history-unchecked", inconclusive).map((one) => ({ ...one, text: `${subject}: ${one.text}` })),
@@ -97,7 +101,7 @@ export function judgeClient(
       acknowledged: writes.filter(({ outcome }) => outcome === "ok").length,
       unknown: writes.filter(({ outcome }) => outcome === "unknown").length,
       conflicts: operations.filter(({ isConflict }) => isConflict).length,
-      reads: operations.filter(({ f, outcome }) => f === "read" && outcome === "ok").length,
+      reads: operations.filter((one) => one.outcome === "ok" && isRead(one)).length,
       consistency,
       lostWrites: lost.map(({ key, value }) => ({ key, value })),
     },
@@ -112,16 +116,20 @@ export function summarize(anomalies: readonly Anomaly[]): string {
   return [...groupBy(anomalies, ({ kind }) => kind)]
     .map(([kind, some]) => {
       if (kind === "lost write" && lostOf(some).length === 0) return "lost writes";
-      return kind === "not linearizable" || kind === "members diverged" ? kind : plural(some.length, kind);
+      if (kind === "not linearizable" || kind === "members diverged") return kind;
+      return plural(some.length, kind.includes(" ") ? kind : `${kind} violation`);
     })
     .join(", ");
 }
 
 /** One finding for all anomalies of a kind. */
 function findingOf(anomalies: readonly Anomaly[], all: readonly Operation[], client: ClientRecord): Finding {
-  const { kind, operation, witnesses, text } = anomalies[0] as Anomaly;
+  const shown = simplestOf(anomalies);
+  const { kind, operation, witnesses, cycle = [] } = shown;
+  const steps = cycle.map((step) => `line ${step.operation.invoked} ${step.text}`);
+  const text = shown.text + (steps.length > 0 ? ` (${abridge(steps).join("; ")})` : "");
   const lost = lostOf(anomalies).map(({ value }) => formatValue(value));
-  const first = `${anomalies.length > 1 ? ", first" : ""}: ${text}`;
+  const first = `${anomalies.length === 1 ? "" : cycle.length > 0 ? ", shortest" : ", first"}: ${text}`;
   const each = `: ${abridge(anomalies.map((one) => one.text)).join("; ")}`;
   const detail =
     lost.length > 1 ? `, each acknowledged: ${abridge(lost, lostShownMax).join(", ")}` : kind === "members diverged" ? each : first;

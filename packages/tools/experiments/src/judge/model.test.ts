@@ -162,6 +162,22 @@ describe("a client", () => {
     expect(results).toEqual(["PASSED", "INCONCLUSIVE"]);
   });
 
+  it("holds transactions to the level that the client names", () => {
+    const transactions = [
+      [1_000, [["append", "x", 1]]],
+      [2_000, [["r", "x", []]]],
+      [3_000, [["r", "x", [1]]]],
+    ] as const;
+    const lines = transactions.flatMap(([, value]) => ["invoke", "ok"].map((type) => JSON.stringify({ type, f: "txn", value })));
+    const client = { name: "db", model: "list-append", lines, timesMs: transactions.flatMap(([atMs]) => [atMs, atMs + 5]) } as const;
+    const violationsAt = (isolation: "serializable" | "strict-serializable") =>
+      verdictOf({ clients: [{ ...client, isolation }] }).violations;
+    expect(violationsAt("serializable")).toEqual([]);
+    expect(violationsAt("strict-serializable")).toMatchObject([
+      { text: expect.stringMatching(/1 real-time cycle: .*line 1 ended before the next began; line 3 read key "x" without 1/) },
+    ]);
+  });
+
   it("fails if a member lacks a write for good, even if stale reads are allowed", () => {
     const readsOf = (atMs: number): Call[] => [
       [atMs, 1, "read", numbers.filter((n) => n !== 5)],
