@@ -13,7 +13,12 @@ const serial = (text: string): string[] =>
   });
 
 /** The definition of linearizability: tries every order. */
-function hasOrder(model: Exclude<Model, "list-append">, state: unknown, left: readonly Operation[], seen = new Set<string>()): boolean {
+function hasOrder(
+  model: Exclude<Model, "queue" | "list-append">,
+  state: unknown,
+  left: readonly Operation[],
+  seen = new Set<string>(),
+): boolean {
   const deadline = Math.min(...left.filter(({ outcome }) => outcome === "ok").map(({ completed }) => completed));
   if (!Number.isFinite(deadline)) return true;
   if (seen.size === seen.add(`${state} ${left.map(({ invoked }) => invoked)}`).size) return false;
@@ -86,6 +91,15 @@ it.each<[Model, string, string[]]>([
   ["counter", "add 2; add 3; read 3", ["lost write"]],
   ["counter", "add 1; add 1 unknown; read 2; read 1", ["stale read"]],
   ["counter", "add 1; read 2", ["unexpected value"]],
+  ["queue", "enqueue 1; enqueue 2; enqueue 3 unknown; dequeue 2; dequeue 1; dequeue null", []],
+  ["queue", "enqueue 1; enqueue 2; dequeue 2; dequeue null", ["lost write"]],
+  ["queue", "enqueue 1; enqueue 1; dequeue 1; dequeue null", ["lost write"]],
+  ["queue", "enqueue 1; dequeue null unknown; dequeue null", []],
+  ["queue", "enqueue 1; enqueue 2; enqueue 3; dequeue null unknown; dequeue null", ["lost write"]],
+  ["queue", "enqueue 1; dequeue 1; dequeue 1", ["repeated dequeue"]],
+  ["queue", "enqueue 1 unknown; enqueue 1; dequeue 1; dequeue 1", []],
+  ["queue", "enqueue 1 fail; dequeue 1", ["unexpected value"]],
+  ["queue", "dequeue 1; enqueue 1", ["unexpected value"]],
 ])("%s: %s", (model, text, kinds) => {
   expect(check(serial(text), model).anomalies.map(({ kind }) => kind)).toEqual(kinds);
 });
@@ -99,6 +113,8 @@ it.each<[Model, string[], string]>([
     'key "b": no read follows',
   ],
   ["set", serial("add 1; read [1]; add 2"), "no read follows 1 of the acknowledged writes"],
+  ["queue", serial("enqueue 1; enqueue 2; dequeue 1"), "1 element may still be queued"],
+  ["queue", serial("enqueue null"), "cannot be enqueued"],
   ["set", serial("write 1"), 'line 1: "f" must be one of read, add for a set'],
   ["counter", serial("add -1"), "must be an integer of at least 0"],
   ["register", ["connected", '{"type":"ok"}'], "line 2: process 0 has not invoked"],

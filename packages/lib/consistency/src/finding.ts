@@ -1,9 +1,10 @@
 // What the check of one key finds.
-import type { Operation } from "./history.js";
+import { isRead, type Operation } from "./history.js";
 
 export type CycleKind = "G0" | "G1c" | "G-single" | "G-nonadjacent" | "G2-item" | "real-time cycle";
 type TransactionKind = CycleKind | "G1a" | "G1b" | "internal" | "incompatible order" | "lost update";
-export type AnomalyKind = "lost write" | "stale read" | "unexpected value" | "not linearizable" | "members diverged" | TransactionKind;
+export type AnomalyKind =
+  "lost write" | "stale read" | "unexpected value" | "not linearizable" | "members diverged" | "repeated dequeue" | TransactionKind;
 
 export interface Anomaly {
   readonly kind: AnomalyKind;
@@ -22,7 +23,7 @@ export interface Findings {
   readonly inconclusive?: string;
 }
 
-export const isCompletedRead = ({ f, outcome }: Operation): boolean => f === "read" && outcome === "ok";
+export const isCompletedRead = (operation: Operation): boolean => isRead(operation) && operation.outcome === "ok";
 
 /** Only a read that begins after a write was acknowledged can show that the write is lost. */
 export function checkFinalRead(operations: readonly Operation[]): Pick<Findings, "inconclusive"> {

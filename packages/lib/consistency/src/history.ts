@@ -3,14 +3,14 @@
 
 import { type Step, StepReader } from "./transactions/steps.js";
 
-export const models = ["register", "set", "counter", "list-append"] as const;
+export const models = ["register", "set", "counter", "queue", "list-append"] as const;
 export type Model = (typeof models)[number];
 
 export interface Operation {
   readonly process: string;
-  /** Each key is a register, set or counter of its own. */
+  /** Each key is a register, set, counter or queue of its own. */
   readonly key: string;
-  readonly f: "read" | "write" | "cas" | "add" | "txn";
+  readonly f: "read" | "write" | "cas" | "add" | "enqueue" | "dequeue" | "txn";
   /** The argument; of a read, its result; of a transaction, its steps. */
   readonly value: unknown;
   /** `fail`: it certainly had no effect. `unknown`: it may take effect at any later time, or never. */
@@ -34,6 +34,7 @@ const functionsOf: Readonly<Record<Model, readonly Operation["f"][]>> = {
   register: ["read", "write", "cas"],
   set: ["read", "add"],
   counter: ["read", "add"],
+  queue: ["enqueue", "dequeue"],
   "list-append": ["txn"],
 };
 const outcomes = new Map<unknown, Operation["outcome"]>([
@@ -42,6 +43,8 @@ const outcomes = new Map<unknown, Operation["outcome"]>([
   ["unknown", "unknown"],
   ["info", "unknown"],
 ]);
+
+const returnsValue = (f: Operation["f"]): boolean => f === "read" || f === "dequeue";
 
 type Line = Partial<Record<"type" | "process" | "key" | "f" | "value" | "error" | "conflict", unknown>>;
 
@@ -77,7 +80,7 @@ export function createHistoryReader(model: Model): (lines: readonly string[]) =>
     if ((line.f ?? started.f) !== started.f || nameOf(line.key ?? started.key) !== started.key)
       throw new Error(`"f" or "key" differs from the invocation in line ${started.invoked}`);
     let { value } = started;
-    if (outcome === "ok" && started.f === "read") value = readResult(line.value, model);
+    if (outcome === "ok" && returnsValue(started.f)) value = readResult(line.value, model);
     if (outcome === "ok" && started.f === "txn") value = steps.readResult(line.value, value as Step[]);
     Object.assign(started, { outcome, value, completed: number }, Boolean(line.error) && { error: nameOf(line.error) });
     if (outcome === "fail" && (line.conflict === true || (started.f === "cas" && !line.error)))
@@ -111,16 +114,17 @@ const nameOf = (value: unknown): string => (typeof value === "string" ? value : 
 function readCall({ f: given, key = "", value }: Line, model: Model): Pick<Operation, "f" | "key" | "value"> {
   const f = functionsOf[model].find((known) => known === given);
   if (f === undefined) throw new Error(`"f" must be one of ${functionsOf[model].join(", ")} for a ${model}`);
-  if (f !== "read" && value === undefined) throw new Error(`${f} needs a "value"`);
+  if (f === "enqueue" && value === null) throw new Error("null stands for an empty queue, and cannot be enqueued");
+  if (!returnsValue(f) && value === undefined) throw new Error(`${f} needs a "value"`);
   if (f === "cas" && !(Array.isArray(value) && value.length === 2)) throw new Error('the "value" of cas must be [expected, new]');
   if (f === "add" && model === "counter" && !(Number.isSafeInteger(value) && Number(value) >= 0))
     throw new Error('the "value" of add must be an integer of at least 0, and below 2^53');
-  return { f, key: nameOf(key ?? ""), value: f === "read" ? null : value };
+  return { f, key: nameOf(key ?? ""), value: returnsValue(f) ? null : value };
 }
 
 function readResult(value: unknown, model: Model): unknown {
   if (value === undefined) throw new Error('a completed read needs a "value"; null means empty');
-  if (model === "register") return value;
+  if (model === "register" || model === "queue") return value;
   if (model === "set" && (value === null || Array.isArray(value))) return value ?? [];
   if (model === "counter" && (value === null || Number.isSafeInteger(value))) return value ?? 0;
   throw new Error(`the "value" of a read must be ${model === "set" ? "a list" : "an integer below 2^53"}`);
@@ -136,7 +140,7 @@ export function identityOf(value: unknown): string {
 
 const hasStep = ({ value }: Operation, f: Step[0]): boolean => (value as Step[]).some((step) => step[0] === f);
 /** A transaction can be both. */
-export const isRead = (operation: Operation): boolean => (operation.f === "txn" ? hasStep(operation, "r") : operation.f === "read");
+export const isRead = (operation: Operation): boolean => (operation.f === "txn" ? hasStep(operation, "r") : returnsValue(operation.f));
 export const isWrite = (operation: Operation): boolean => (operation.f === "txn" ? hasStep(operation, "append") : !isRead(operation));
 
 const shownLengthMax = 60;
@@ -159,5 +163,5 @@ function formatStep([f, key, argument]: Step, isCompleted: boolean): string {
 /** "write 3", "read 3", "r 1 [2], append 1 3" */
 export function formatOperation({ f, value, outcome }: Operation): string {
   if (f === "txn") return (value as Step[]).map((step) => formatStep(step, outcome === "ok")).join(", ");
-  return f === "read" && outcome !== "ok" ? f : `${f} ${formatValue(value)}`;
+  return returnsValue(f) && outcome !== "ok" ? f : `${f} ${formatValue(value)}`;
 }

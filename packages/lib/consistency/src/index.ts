@@ -2,7 +2,8 @@
 import { groupBy } from "@lenj/base";
 import { checkCounter } from "./counter.js";
 import { type Anomaly, isCompletedRead } from "./finding.js";
-import { formatValue, type History, type Model, type Operation } from "./history.js";
+import { formatValue, type History, isWrite, type Model, type Operation } from "./history.js";
+import { checkQueue } from "./queue.js";
 import { checkRegister } from "./register/register.js";
 import type { SearchLimits } from "./register/search.js";
 import { checkSet } from "./set.js";
@@ -36,7 +37,7 @@ export interface CheckResult {
 }
 
 const statesMaxDefault = 3_000_000;
-const checkers = { register: checkRegister, set: checkSet, counter: checkCounter };
+const checkers = { register: checkRegister, set: checkSet, counter: checkCounter, queue: checkQueue };
 
 export interface CheckOptions extends Partial<SearchLimits> {
   /** Of transactions. */
@@ -63,7 +64,7 @@ function checkKeys(operations: readonly Operation[], model: keyof typeof checker
   const keys = [...groupBy(operations, ({ key }) => key)];
   const findings = keys.map(([key, some]) => ({ key, ...checkers[model](some, limits) }));
   const isChecked = keys.some(([, some]) => hasEvidence(some));
-  // The checkers of sets and counters report unread writes themselves.
+  // The checkers of the other models report unread writes themselves.
   const unread = model === "register" ? keys.filter(([, some]) => some.some(isAcknowledgedWrite) && !hasEvidence(some)) : [];
   const about = (key: string, text: string): string => (key === "" ? text : `key ${formatValue(key)}: ${text}`);
   return {
@@ -94,4 +95,4 @@ function hasEvidence(operations: readonly Operation[]): boolean {
   return operations.some((one) => isAcknowledgedWrite(one) && one.completed < readAt);
 }
 
-const isAcknowledgedWrite = ({ f, outcome }: Operation): boolean => f !== "read" && outcome === "ok";
+const isAcknowledgedWrite = (operation: Operation): boolean => isWrite(operation) && operation.outcome === "ok";

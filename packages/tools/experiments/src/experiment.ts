@@ -150,6 +150,7 @@ export interface Bounds {
   readonly recoveryMsMax?: number;
   /** For a client of a set or counter. */
   readonly allowsStaleReads?: boolean;
+  readonly allowsRedelivery?: boolean;
 }
 
 /** Bounds; what is absent is reported and not judged. */

@@ -111,7 +111,7 @@ function addFileCommands(experiment: Command, program: Command): void {
     .argument("<file>", "JSON lines, or - for standard input")
     .addOption(
       new Option("--model <name>", "what the operations act on")
-        .choices(["register", "set", "counter", "list-append"] satisfies Model[])
+        .choices(["register", "set", "counter", "queue", "list-append"] satisfies Model[])
         .default("register"),
     )
     .addOption(

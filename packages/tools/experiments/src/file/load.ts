@@ -96,8 +96,17 @@ const writes = shape(
 );
 
 const clientBounds = shape(
-  { includes: [bounds], fields: { staleReads: flag.optional("Allows stale reads of a set or counter.") } },
-  ({ staleReads }, reader): Bounds => ({ ...bounds.read(reader, noTimeout), ...defined({ allowsStaleReads: staleReads }) }),
+  {
+    includes: [bounds],
+    fields: {
+      staleReads: flag.optional("Allows stale reads of a set or counter."),
+      redelivery: flag.optional("Allows a queue to deliver an element again."),
+    },
+  },
+  ({ staleReads, redelivery }, reader): Bounds => ({
+    ...bounds.read(reader, noTimeout),
+    ...defined({ allowsStaleReads: staleReads, allowsRedelivery: redelivery }),
+  }),
 );
 const forward = pairs("variable names to HOST:PORT", (key, value) => /^[a-z_]\w*$/i.test(key) && isAddress(value));
 
@@ -120,8 +129,9 @@ const client = shape(
     const limits = expect() ?? {};
     const hasTransactions = model === "list-append";
     if (isolation !== undefined && !hasTransactions) reader.report(["isolation"], "applies only to the model list-append");
-    if (limits.allowsStaleReads && (model === "register" || hasTransactions))
+    if (limits.allowsStaleReads && model !== "set" && model !== "counter")
       reader.report(["expect", "staleReads"], "applies only to a set or a counter");
+    if (limits.allowsRedelivery && model !== "queue") reader.report(["expect", "redelivery"], "applies only to a queue");
     register(reader, "client", name, limits, context);
     const level = hasTransactions && { isolation: isolation ?? isolationDefault };
     return { name, namespace, model, ...level, forward, ...command.read(reader, namespace) };
@@ -157,7 +167,9 @@ const store = shape(
       ...(kind === "nats" ? [] : ["replicas"]),
     ];
     for (const key of unused) if (reader.has(key)) reader.report([key], `does not apply to ${kind}`);
-    register(reader, "client", given ?? kind, expect() ?? {}, context);
+    const limits = expect() ?? {};
+    if (limits.allowsRedelivery) reader.report(["expect", "redelivery"], "applies only to a queue");
+    register(reader, "client", given ?? kind, limits, context);
     const forward = { STORE_ADDRESS: address };
     return {
       name: given ?? kind,

@@ -37,7 +37,7 @@ export interface ClientFigures extends RequestFigures {
   readonly unknown: number;
   readonly conflicts: number;
   readonly reads: number;
-  /** "linearizable", an isolation level, "undecided", or the number of anomalies of each kind. */
+  /** What the model promises, "undecided", or the number of anomalies of each kind. */
   readonly consistency: string;
   /** Every acknowledged write that is known to be lost. A counter cannot tell which ones. */
   readonly lostWrites: readonly Pick<Operation, "key" | "value">[];
@@ -52,7 +52,7 @@ export function judgeClient(
   isTimeUp: () => boolean,
 ): { checks: Check[]; figures: ClientFigures; affected: Affected[] } {
   const { name, model, isolation } = client;
-  const promise = isolation ?? "linearizable";
+  const promise = isolation ?? (model === "queue" ? "each element once" : "linearizable");
   const subject = `client ${name}`;
   const history = parseHistory(client.lines, model);
   const { operations } = history;
@@ -62,11 +62,12 @@ export function judgeClient(
   const writes = operations.filter(isWrite);
   const isPartial = model === "counter" && writes.some(({ value }) => Number(value) > 1);
   const consistency = summarize(anomalies) || (inconclusive.length > 0 ? "undecided" : isPartial ? "no anomaly" : promise);
-  const forbidden = anomalies.filter(({ kind }) => !(bounds.allowsStaleReads && kind === "stale read"));
+  const allowed = bounds.allowsStaleReads ? "stale read" : bounds.allowsRedelivery && "repeated dequeue";
+  const forbidden = anomalies.filter(({ kind }) => kind !== allowed);
   const check = decide(
     { subject, name: "consistency", measured: consistency },
     {
-      expected: bounds.allowsStaleReads ? "no lost write" : promise,
+      expected: allowed ? "no lost write" : promise,
       isMet: [forbidden.length === 0, inconclusive.length === 0],
       findings: () => [...groupBy(forbidden, ({ kind }) => kind).values()].map((some) => findingOf(some, operations, client)),
       reasons: () => reasonsOf("history-unchecked", inconclusive).map((one) => ({ ...one, text: `${subject}: ${one.text}` })),
@@ -109,7 +110,7 @@ export function judgeClient(
 }
 
 const lostOf = (anomalies: readonly Anomaly[]): Operation[] =>
-  anomalies.flatMap(({ kind, operation }) => (kind === "lost write" && operation.f !== "read" ? [operation] : []));
+  anomalies.flatMap(({ kind, operation }) => (kind === "lost write" && isWrite(operation) ? [operation] : []));
 
 /** "3 lost writes, 1 stale read" */
 export function summarize(anomalies: readonly Anomaly[]): string {

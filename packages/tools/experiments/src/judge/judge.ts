@@ -63,7 +63,7 @@ export function judge(record: ExperimentRecord, expect: Expectations, isTimeUp: 
   // Only an inconsistency needs neither a baseline nor the end of the run.
   const isWhole = record.isInterrupted !== true && !doubts.some(({ code }) => code === "no-baseline");
   const boundsOf = (subject: string, bounds: Bounds = expect.named?.[subject] ?? {}): SeriesBounds =>
-    isWhole ? bounds : defined({ allowsStaleReads: bounds.allowsStaleReads });
+    isWhole ? bounds : defined({ allowsStaleReads: bounds.allowsStaleReads, allowsRedelivery: bounds.allowsRedelivery });
   const blind = new BlindTime([...(record.blind ?? []), ...faults.flatMap(blindnessOfOverrun)]);
   const watchOf = ({ isInPod }: Pick<Series, "isInPod">): Watch => ({
     blind: isInPod ? new BlindTime([...blind.spans, ...faults.flatMap(blindnessOfExec)]) : blind,

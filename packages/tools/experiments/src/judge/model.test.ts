@@ -178,6 +178,14 @@ describe("a client", () => {
     ]);
   });
 
+  it("lets a queue deliver an element again only if the file allows it", () => {
+    const lines = ["enqueue", "dequeue", "dequeue"].flatMap((f) => ["invoke", "ok"].map((type) => JSON.stringify({ type, f, value: 1 })));
+    const clients = [{ name: "db", model: "queue", lines, timesMs: lines.map((_, at) => 1_000 + at) }] as const;
+    const violationsWith = (bounds: object) => verdictOf({ clients }, { named: { "client db": bounds } }).violations;
+    expect(violationsWith({})).toMatchObject([{ text: "client db: 1 repeated dequeue: 1 was delivered again" }]);
+    expect(violationsWith({ allowsRedelivery: true })).toEqual([]);
+  });
+
   it("fails if a member lacks a write for good, even if stale reads are allowed", () => {
     const readsOf = (atMs: number): Call[] => [
       [atMs, 1, "read", numbers.filter((n) => n !== 5)],
