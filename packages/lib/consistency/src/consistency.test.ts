@@ -114,6 +114,7 @@ it.each<[Model, string[], string]>([
   ],
   ["set", serial("add 1; read [1]; add 2"), "no read follows 1 of the acknowledged writes"],
   ["queue", serial("enqueue 1; enqueue 2; dequeue 1"), "1 element may still be queued"],
+  ["queue", serial("enqueue 1; dequeue null unknown; dequeue null"), "1 element never arrived"],
   ["queue", serial("enqueue null"), "cannot be enqueued"],
   ["set", serial("write 1"), 'line 1: "f" must be one of read, add for a set'],
   ["counter", serial("add -1"), "must be an integer of at least 0"],

@@ -16,10 +16,14 @@ export function checkQueue(operations: readonly Operation[]): Findings {
   const empty = dequeues.findLast(({ value }) => value === null);
   const lost = missing.filter(({ completed }) => completed < (empty?.invoked ?? 0));
   const waiting = missing.length - lost.length;
-  const open = waiting > 0 && {
-    inconclusive: `${plural(waiting, "element")} may still be queued; end by dequeuing until the result is null`,
-  };
-  return { anomalies: [...anomalies, ...(empty === undefined ? [] : describeLost(lost, empty, operations))], ...open };
+  const losses = empty === undefined ? [] : describeLost(lost, empty, operations);
+  const inconclusive =
+    waiting > 0
+      ? `${plural(waiting, "element")} may still be queued; end by dequeuing until the result is null`
+      : lost.length > 0 &&
+        losses.length === 0 &&
+        `${plural(lost.length, "element")} never arrived, but unknown dequeues may have taken as many`;
+  return { anomalies: [...anomalies, ...losses], ...(inconclusive && { inconclusive }) };
 }
 
 /** The nth delivery of a value needs n attempts to enqueue it. */
