@@ -73,7 +73,9 @@ async function reach({ namespace, pod, container }: Place, ports: Ports, signal:
   const ignore = (): void => {};
   return await ports
     .exec({ namespace, pod, container, command: ["true"], stdout: ignore, stderr: ignore, signal })
-    .catch(() => ports.readPath(`/api/v1/namespaces/${namespace}/pods/${pod}/log?container=${container}&tailLines=0`, signal));
+    .catch(() =>
+      ports.readPath(`/api/v1/namespaces/${namespace}/pods/${pod}/log?container=${encodeURIComponent(container)}&tailLines=0`, signal),
+    );
 }
 
 async function execute(command: readonly string[], place: Place, ports: Ports, signal: AbortSignal): Promise<string> {
