@@ -27,6 +27,7 @@ export async function kubectl(args: readonly string[], options: { state: string 
     !namesOwnContext && hasUsersNamespace(paths.state) ? process.env : { ...process.env, KUBECONFIG: kubeconfigVariableOf(paths) };
   const wrappers = findWrappers(args);
   const program = await resolveKubectl(paths.state, wrappers);
-  const call: Call = { args, programs: [...wrappers, program] };
+  // A variable holds less than a command line.
+  const call: Call = { args: args.filter(({ length }) => length < 1_000).slice(0, 20), programs: [...wrappers, program] };
   return runInForeground([program, ...args], { ...env, [callVariable]: JSON.stringify(call) });
 }
