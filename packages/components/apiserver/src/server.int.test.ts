@@ -354,6 +354,7 @@ describe("api-server whose store goes away", () => {
     await until(async () => (await cluster.fetch("/readyz")).code === 500, "readiness fails");
     expect((await cluster.fetch("/livez?exclude=etcd")).code).toBe(200);
     expect(await cluster.fetch("/readyz/etcd")).toMatchObject({ code: 500, body: expect.stringMatching(/^internal server error: \w/) });
+    expect((await cluster.fetch("/readyz/etcd", { anonymous: true })).code).toBe(403);
     cluster.startStore();
     await until(async () => (await cluster.fetch("/readyz")).code === 200, "readiness is back");
     expect((await cluster.fetch("/api/v1/namespaces/default/configmaps/before")).code).toBe(200);
