@@ -23,4 +23,4 @@ plugins:
       - annotateFilesWithVersion=false
 inputs:
   - directory: proto
-    paths: [proto/etcd, proto/raft, proto/calls, proto/cri, proto/lenj/api, proto/lenj/lab, proto/supervisor, proto/lenj/typed, proto/grpc/reflection, proto/kms, proto/plugins]
+    paths: [proto/etcd, proto/raft, proto/calls, proto/cri, proto/lenj/api, proto/lenj/lab, proto/supervisor, proto/lenj/typed, proto/grpc/reflection, proto/kms, proto/otlp, proto/plugins]

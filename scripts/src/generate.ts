@@ -18,7 +18,7 @@ const parts = [
   {
     name: "wire",
     inputs: [
-      ...["etcd", "raft", "calls", "cri", "lenj/api", "lenj/lab", "lenj/typed", "supervisor", "grpc", "kms", "plugins"].map(
+      ...["etcd", "raft", "calls", "cri", "lenj/api", "lenj/lab", "lenj/typed", "supervisor", "grpc", "kms", "otlp", "plugins"].map(
         (folder) => `proto/${folder}`,
       ),
       ...["buf.yaml", "buf.gen.yaml", "scripts/dist/generate.js", "scripts/dist/portable-wire.js"],

@@ -10,7 +10,7 @@ import { type Clock, delay, kubernetesRelease, pollUntil, startDeadline, TaskGro
 import { allowListeners } from "@lenj/base/listeners";
 import { isGateOn } from "@lenj/component-base/emulation";
 import type { Registry } from "prom-client";
-import { kubeletSummaries, socketRelay } from "#network";
+import { socketRelay } from "#network";
 import { AdmissionChain } from "./admission/chain.js";
 import { createAdmission } from "./admission/index.js";
 import { Aggregator } from "./aggregation/aggregator.js";
@@ -36,6 +36,7 @@ import type { HandlerContext } from "./handlers/handler-context.js";
 import { ManagedFieldsTracker } from "./handlers/managed-fields.js";
 import { createNamespaceExtension } from "./handlers/namespaces.js";
 import { WriteJournal } from "./handlers/write-journal.js";
+import { kubeletSummaries } from "./metrics-api/kubelet-summary.js";
 import { UsageReader } from "./metrics-api/usage-reader.js";
 import { runHooks } from "./post-start-hooks.js";
 import { createProxies } from "./proxy/subresource-proxies.js";
@@ -48,7 +49,6 @@ import { Interceptors } from "./request/interception.js";
 import { Pipeline } from "./request/pipeline.js";
 import { createRequestMetrics } from "./request/request-metrics.js";
 import { TimeSlicer } from "./request/time-slicer.js";
-import { timeWebhooks } from "./request/webhook-time.js";
 import { CacheReader } from "./resources/cache-reader.js";
 import { LiveResources } from "./resources/live-resources.js";
 import { createObjectChanger } from "./resources/object-changer.js";
@@ -104,7 +104,7 @@ const extensionConnectTimeoutMs = 5_000;
 
 export async function createAPIServer(settings: APIServerSettings, context: ServerContext): Promise<APIServer> {
   const { clock, logger, random, health, metrics } = context;
-  const { storage, keyRoot, relay = socketRelay } = settings;
+  const { storage, keyRoot, relay = socketRelay() } = settings;
   const schemas = createSchemaRegistry(settings.schemaTable);
   const codec = new SchemaCodec({
     schemas,
@@ -133,19 +133,18 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
   const reader = new CacheReader(resources);
   const webhooks = settings.createWebhooks?.(reader) ?? noWebhooks;
   const auth = await settings.createAuth({ reader });
-  const timedWebhooks = timeWebhooks(webhooks, clock);
   const admission = createAdmission({
     reader,
     clock,
     random,
     changer: createObjectChanger(resources),
     resources,
-    webhooks: timedWebhooks,
+    webhooks,
     authorizer: auth.authorizer,
     create: (resource, object, signal) => writer.create(resource, undefined, object, signal),
     ...settings.admission,
   });
-  const usage = new UsageReader(reader, settings.askKubelet ?? kubeletSummaries(reader, settings.kubelets), clock);
+  const usage = new UsageReader(reader, settings.askKubelet ?? kubeletSummaries(reader, settings.kubelets, relay), clock);
   const handlerContext: HandlerContext = {
     clock,
     random,
@@ -203,6 +202,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     allowAnonymous: auth.anonymous?.enabled ?? settings.allowAnonymous,
     ...(auth.anonymous?.paths !== undefined && { anonymousPaths: auth.anonymous.paths }),
     auditor: settings.auditor ?? noAuditor,
+    startSpan: settings.startSpan,
     metrics: createRequestMetrics(metrics),
     newAuditID: () => generateUID(random),
   });
@@ -215,7 +215,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
     client: settings.proxyClient,
     connectTimeoutMs: extensionConnectTimeoutMs,
   });
-  const peers = settings.peers && new Peers({ ...settings.peers, reader, relay, clock, random, resources, client: settings.proxyClient });
+  const peers = settings.peers && new Peers({ ...settings.peers, reader, clock, random, resources, client: settings.proxyClient });
   const faults = new ApiFaults(handlerContext);
   const documents = createDocumentHandler({
     resources,
@@ -252,7 +252,7 @@ export async function createAPIServer(settings: APIServerSettings, context: Serv
   // One listener a background loop is no leak.
   allowListeners(tasks.signal);
   const newUID = (): string => generateUID(random);
-  new CustomResources({ live, reader, writer, clock, logger, schemas, webhooks: timedWebhooks, newUID }).start(tasks);
+  new CustomResources({ live, reader, writer, clock, logger, schemas, webhooks, newUID }).start(tasks);
   aggregator.start(tasks);
   peers?.start(tasks);
   tasks.signal.addEventListener("abort", registerAvailabilityMetrics(metrics, reader));

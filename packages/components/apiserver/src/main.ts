@@ -3,7 +3,7 @@
 import { isIPv6 } from "node:net";
 import { hostname, networkInterfaces } from "node:os";
 import { generateUID } from "@lenj/apimachinery";
-import { kubernetesRelease } from "@lenj/base";
+import { kubernetesRelease, TaskGroup } from "@lenj/base";
 import type { ComponentContext } from "@lenj/component-base";
 import { createClientMetrics, type RunningComponent, runComponent } from "@lenj/component-base";
 import { type Emulation, isGateOn } from "@lenj/component-base/emulation";
@@ -21,10 +21,13 @@ import { debugPages } from "./drivers/debug-pages.js";
 import { Certificates } from "./drivers/files/certificates.js";
 import { readAdmissionConfiguration } from "./drivers/files/open-admission.js";
 import { openAudit } from "./drivers/files/open-audit.js";
+import { readEgress } from "./drivers/files/open-egress.js";
 import { readTextFile } from "./drivers/files/text-file.js";
+import { socketRelay } from "./drivers/http/relay.js";
 import { metricsPage } from "./drivers/metrics-page.js";
 import { componentChecks } from "./drivers/outbound/component-checks.js";
 import { createLoopback } from "./drivers/outbound/loopback.js";
+import { openCollector } from "./drivers/outbound/trace-collector.js";
 import { WebhookClient } from "./drivers/outbound/webhook-client.js";
 import {
   countCertificateDurations,
@@ -37,6 +40,8 @@ import { createYAMLParser } from "./drivers/yaml-parser.js";
 import { allResources, checkRuntimeConfig, emulatedAPI } from "./emulation/index.js";
 import { type APIServerOptions, apiserverFlags, validateOptions } from "./options.js";
 import type { KubeletAccess } from "./proxy/subresource-proxies.js";
+import { createTracer } from "./request/tracer.js";
+import { runCacheChecks } from "./resources/cache-checks.js";
 import type { StorageMediaType } from "./resources/schema-codec.js";
 import { type RunningServer, startServer } from "./server.js";
 
@@ -62,7 +67,10 @@ async function start(options: APIServerOptions, context: ComponentContext): Prom
   const { logger, clock, random, emulation = { release: kubernetesRelease, gates: {} } } = context;
   const certificates = new Certificates(options);
   const address = isGlobalUnicast(options.bindAddress) ? options.bindAddress : "";
-  const metrics = new ConfigurationMetrics(context.metrics, leaseNameOf(hostname() + address));
+  const serverID = leaseNameOf(hostname() + address);
+  const metrics = new ConfigurationMetrics(context.metrics, serverID);
+  const egress = readEgress(options.egressSelectorConfigFile);
+  const collector = openCollector(options.tracingConfigFile, egress, serverID, context);
   const stores = openStores(options, metrics, context);
   const { client } = stores;
   const loopback = createLoopback(options.bindAddress, () => server.port);
@@ -72,7 +80,7 @@ async function start(options: APIServerOptions, context: ComponentContext): Prom
     `${isIPv6(peerIP) ? `[${peerIP}]` : peerIP}:${options.peerAdvertisePort || options.securePort || server.port}`;
   const identity = { hostname: hostname(), address, peerAddress: isGateOn(peerGate, emulation) ? peerAddress : undefined };
   const apiAudiences = options.apiAudiences.length > 0 ? options.apiAudiences : options.serviceAccountApiAudiences;
-  const audit = await openAudit(options, context);
+  const audit = await openAudit(options, egress, context);
   registerProcessMetrics(context.metrics, client);
   const server: RunningServer = await startServer(
     {
@@ -91,6 +99,7 @@ async function start(options: APIServerOptions, context: ComponentContext): Prom
         const auth = await createAuth({
           options: { ...options, apiAudiences },
           certificates,
+          egress,
           reader,
           clock,
           random,
@@ -117,6 +126,8 @@ async function start(options: APIServerOptions, context: ComponentContext): Prom
         },
       },
       ...(audit !== undefined && { auditor: audit.auditor }),
+      startSpan: createTracer(collector, clock, random),
+      relay: socketRelay(egress.cluster),
       ...(options.apiFaults !== "" && { apiFaults: parseApiFaultSet(options.apiFaults) }),
       allowAnonymous: options.anonymousAuth && !options.authorizationMode.includes("AlwaysAllow"),
       maxRequestsInFlight: options.maxRequestsInflight,
@@ -129,11 +140,15 @@ async function start(options: APIServerOptions, context: ComponentContext): Prom
       grpcPort: options.grpcPort === 0 ? undefined : options.grpcPort,
       kubelets: kubeletAccess(options, certificates),
       proxyClient: certificates.proxyClient,
-      createWebhooks: (reader) => loopback.around(new WebhookClient(reader, createClientMetrics(context.metrics))),
+      createWebhooks: (reader) => loopback.around(new WebhookClient(reader, egress, createClientMetrics(context.metrics))),
       peers:
         peerCA === undefined
           ? undefined
-          : { ca: peerCA, builtinVersions: new Set(allResources.map(({ gvk }) => `${gvk.group}/${gvk.version}`)) },
+          : {
+              ca: peerCA,
+              relay: socketRelay(egress.controlplane),
+              builtinVersions: new Set(allResources.map(({ gvk }) => `${gvk.group}/${gvk.version}`)),
+            },
       metricsPage: metricsPage(context.metrics, options.allowMetricLabels),
       components: componentChecks(options.componentHealthUrls, options.etcdServers, client),
       clusterAuthentication: () => clusterAuthentication(options, certificates),
@@ -148,12 +163,17 @@ async function start(options: APIServerOptions, context: ComponentContext): Prom
   );
   const stopWatching = certificates.watch(() => server.replaceCertificate(certificates.tls));
   const aging = setInterval(() => keptEncodings.forgetOlder(), keptEncodingsAgeMs);
+  const tasks = new TaskGroup();
+  if (isGateOn("DetectCacheInconsistency", emulation))
+    tasks.run("cache checks", (signal) => runCacheChecks(server.handlerContext.resources, context, signal));
   return {
     failed: server.failed,
     close: async () => {
       clearInterval(aging);
       stopWatching();
+      await tasks.close();
       await server.close();
+      await collector?.close();
       await audit?.close();
       await stores.close();
     },

@@ -107,6 +107,9 @@ export const apiserverFlags = {
   "enable-priority-and-fairness": boolFlag("Queue requests by FlowSchema and priority level (API Priority and Fairness)", true),
   "encryption-provider-config": stringFlag("File with the EncryptionConfiguration: which resources are encrypted in the store, and how"),
   "encryption-provider-config-automatic-reload": boolFlag("Reload --encryption-provider-config when it changes", false),
+  "egress-selector-config-file": stringFlag(
+    "File with an EgressSelectorConfiguration: HTTP CONNECT proxies for the networks cluster and controlplane",
+  ),
   "etcd-cafile": stringFlag("CA bundle that verifies the store's certificate"),
   "etcd-certfile": stringFlag("Client certificate for the store"),
   "etcd-compaction-interval": durationFlag("Interval of compaction requests; 0 disables them", 300_000),
@@ -187,6 +190,9 @@ export const apiserverFlags = {
   "tls-private-key-file": stringFlag("Key of --tls-cert-file"),
   "tls-sni-cert-key": sniFlag,
   "token-auth-file": stringFlag("CSV of token, user, uid and groups"),
+  "tracing-config-file": stringFlag(
+    "File with a TracingConfiguration; spans cover requests, and their calls to the store and to admission webhooks",
+  ),
   "watch-cache": boolFlag("With false, a list from resourceVersion 0 honours its limit; watches are always served from the cache", true),
 } as const satisfies FlagSpecs;
 

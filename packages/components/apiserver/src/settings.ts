@@ -23,6 +23,7 @@ import type { ComponentCheck } from "./handlers/component-status.js";
 import type { AskKubelet } from "./metrics-api/usage-reader.js";
 import type { Relay } from "./proxy/relay.js";
 import type { KubeletAccess } from "./proxy/subresource-proxies.js";
+import type { PipelineOptions } from "./request/pipeline.js";
 import type { CacheReader } from "./resources/cache-reader.js";
 import type { StorageMediaType } from "./resources/schema-codec.js";
 import type { Answer } from "./rest/respond.js";
@@ -70,6 +71,8 @@ export interface APIServerSettings {
     };
   /** Default: nothing is written down. */
   readonly auditor?: Auditor;
+  /** Default: nothing is traced. */
+  readonly startSpan?: PipelineOptions["startSpan"];
   /** The API faults to start with. If it is set, administrators can replace them over REST. */
   readonly apiFaults?: ApiFaultSet;
   readonly allowAnonymous: boolean;

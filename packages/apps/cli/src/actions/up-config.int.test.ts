@@ -43,9 +43,11 @@ it("expands ~, and reads the options of mounts", () => {
 });
 
 it("refuses a kind file with all settings that it cannot honour", () => {
-  const patch = "{ kind: ClusterConfiguration, apiServer: { extraArgs: { tracing-config-file: a, event-ttl: 5m, cloud-config: a } } }";
+  const patch = "{ kind: ClusterConfiguration, apiServer: { extraArgs: { kubelet-read-only-port: 1, event-ttl: 5m, cloud-config: a } } }";
   const text = `{ kind: Cluster, apiVersion: kind.x-k8s.io/v1alpha4, networking: { kubeProxyMode: none }, kubeadmConfigPatches: ["${patch}"] }`;
-  expect(() => read(text)).toThrow(/settings:\n {2}networking.kubeProxyMode\n.*tracing-config-file\n.*cloud-config\nChange or remove them/);
+  expect(() => read(text)).toThrow(
+    /settings:\n {2}networking.kubeProxyMode\n.*kubelet-read-only-port\n.*cloud-config\nChange or remove them/,
+  );
 });
 
 it("says where the settings of kubelets have no effect", () => {

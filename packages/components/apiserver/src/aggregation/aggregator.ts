@@ -90,7 +90,7 @@ export class Aggregator {
       return true;
     }
     const target = this.#targetOf(service, `${exchange.path}${exchange.rawQuery}`);
-    await passOn(this.#tools.relay, exchange, target, identityHeaders(record.actor), signal);
+    await passOn(this.#tools.relay, exchange, target, { ...identityHeaders(record.actor), ...record.timing.span?.headers }, signal);
     return true;
   }
 

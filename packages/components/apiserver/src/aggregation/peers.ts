@@ -19,6 +19,7 @@ import { aggregatorUser, identityHeaders, passOn } from "./pass-on.js";
 import type { RemoteVersion } from "./remote-group.js";
 
 export interface PeerSettings {
+  readonly relay: Relay;
   /** Verifies the peers' serving certificates. */
   readonly ca: string;
   /** As `GROUP/VERSION`, of all releases. Custom resources are the same on every server. */
@@ -27,7 +28,6 @@ export interface PeerSettings {
 
 export interface PeerTools extends PeerSettings {
   readonly reader: ObjectReader;
-  readonly relay: Relay;
   readonly clock: Clock;
   readonly random: Random;
   readonly resources: () => ServedResources;

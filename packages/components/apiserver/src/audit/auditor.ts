@@ -5,7 +5,7 @@
 // Source: k8s.io/apiserver pkg/endpoints/filters/audit.go, pkg/audit/request.go.
 import { cloneJSON, formatMicroTime, isStatusError, type KubernetesObject, type Status } from "@lenj/apimachinery";
 import { parseExactJSON, stringifyExactJSON } from "@lenj/apimachinery/schema";
-import { type Clock, parseIP } from "@lenj/base";
+import { type Clock, formatDurationNs, parseIP } from "@lenj/base";
 import type { UserInfo } from "../auth/ports.js";
 import type { RequestRecord } from "../request/record.js";
 import { type AuditNotes, unaudited } from "./notes.js";
@@ -25,6 +25,9 @@ export interface AuditTrail extends AuditNotes {
   /** `problem`: what the client was told in place of an answer. */
   complete(problem?: unknown): void;
 }
+
+/** A request that takes longer is annotated with the time of each stage. */
+const slowMs = 500;
 
 const unwritten: AuditTrail = { ...unaudited, complete: () => {} };
 
@@ -78,6 +81,10 @@ class Trail implements AuditTrail {
   }
 
   complete(problem?: unknown): void {
+    const totalMs = this.options.clock.wallMs() - this.record.receivedWallMs;
+    if (totalMs > slowMs && !this.record.isLongRunning)
+      for (const [stage, ms] of [...this.record.timing.stages, ["total", totalMs] as const])
+        if (ms > 0) this.annotate(`apiserver.latency.k8s.io/${stage}`, formatDurationNs(BigInt(Math.round(ms * 1e6))));
     this.#write(
       this.#isIdentified ? "ResponseComplete" : "ResponseStarted",
       this.#responseStatus ?? (isStatusError(problem) ? problem.status : undefined),

@@ -6,9 +6,10 @@ import { type Emulation, isGateOn } from "@lenj/component-base/emulation";
 import { namespacesHook, priorityClassesHook } from "../bootstrap/system-objects.js";
 import type { ConfigurationMetrics } from "../drivers/configuration-metrics.js";
 import type { Certificates } from "../drivers/files/certificates.js";
+import type { Egress } from "../drivers/files/open-egress.js";
 import { readTextFile } from "../drivers/files/text-file.js";
 import { watchFile } from "../drivers/files/watched-file.js";
-import { discoverIssuer, fetchClaim, fetchIssuerKeys } from "../drivers/outbound/issuer-keys.js";
+import { Issuers } from "../drivers/outbound/issuer-keys.js";
 import { WebhookClient } from "../drivers/outbound/webhook-client.js";
 import { readTarget } from "../drivers/outbound/webhook-target.js";
 import type { APIServerOptions } from "../options.js";
@@ -29,6 +30,7 @@ import { formatJWKS, readTokenKeys, type TokenKeys, type TokenSettings } from ".
 import { tokenRequestHandler } from "./service-accounts/token-requests.js";
 import { type ReviewWebhook, tokenWebhook } from "./webhooks/webhooks.js";
 
+const egressGate = "StructuredAuthenticationConfigurationEgressSelector";
 const unknownAuthority: AuthenticationResult = { outcome: "invalid", message: "x509: certificate signed by unknown authority" };
 
 /** Names the user by the verified client certificate: CN is the user, O the groups. Source: x509 request authenticator. */
@@ -56,6 +58,7 @@ export const certificateAuthenticator: Authenticator = {
 export interface AuthDependencies {
   readonly options: APIServerOptions;
   readonly certificates: Pick<Certificates, "clientCA" | "frontProxyCA">;
+  readonly egress: Egress;
   readonly reader: ObjectReader;
   readonly clock: Clock;
   readonly random: Random;
@@ -69,7 +72,7 @@ export interface AuthDependencies {
 
 /** Builds authentication and authorization from the flags. Reads key and token files; throws Error naming the file that is wrong. */
 export async function createAuth(dependencies: AuthDependencies): Promise<AuthModule> {
-  const { options, certificates, reader, clock, random, logger, metrics, observerOf, loopback, emulation } = dependencies;
+  const { options, certificates, egress, reader, clock, random, logger, metrics, observerOf, loopback, emulation } = dependencies;
   const [issuer = "https://kubernetes.default.svc", ...formerIssuers] = options.serviceAccountIssuer;
   const audiences = options.apiAudiences.length > 0 ? options.apiAudiences : [issuer];
   const keys = readTokenKeys(
@@ -86,23 +89,28 @@ export async function createAuth(dependencies: AuthDependencies): Promise<AuthMo
   const legacyTokens = new LegacyTokenUse(reader, clock, logger);
   const serviceAccounts = new ServiceAccountAuthenticator(keys, settings, reader, clock, (secret) => legacyTokens.onUsed(secret));
   const staticTokens = parseStaticTokens(readTextFile(options.tokenAuthFile) ?? "", options.tokenAuthFile);
-  const fetchKeys: FetchKeys = (from) => fetchIssuerKeys(from, (text) => metrics.onKeysFetched(from.url, text));
+  const issuers = new Issuers(egress);
+  const fetchKeys: FetchKeys = (from) => issuers.fetchKeys(from, (text) => metrics.onKeysFetched(from.url, text));
   const readIssuers = (text: string | undefined): { rules: AuthenticationRules; current: Authenticator } => {
-    const rules = readRules(options, text, settings.issuers);
-    return { rules, current: oidcAuthenticator(rules.issuers, { fetchKeys, fetchClaim, clock }) };
+    const rules = readRules(dependencies, text, settings.issuers);
+    return { rules, current: oidcAuthenticator(rules.issuers, { fetchKeys, fetchClaim: issuers.fetchClaim, clock }) };
   };
   const configuration = readTextFile(options.authenticationConfig);
   let { rules, current } = readIssuers(configuration);
+  for (const each of rules.issuers)
+    issuers
+      .discover(each.issuer)
+      .catch((error: unknown) => logger.warn("Cannot discover an OIDC issuer", { issuer: each.issuer.url, error }));
   const identities: Authenticator = { authenticate: (credentials, signal) => current.authenticate(credentials, signal) };
   const reload = async (text: string): Promise<void> => {
     const next = readIssuers(text);
     if (!equalJSON(next.rules.anonymous, rules.anonymous)) throw new Error("anonymous: Forbidden: changed from initial configuration file");
     // A typo in a URL or a CA must not lock everybody out.
-    await Promise.all(next.rules.issuers.map((each) => discoverIssuer(each.issuer)));
+    await Promise.all(next.rules.issuers.map((each) => issuers.discover(each.issuer)));
     current = next.current;
     metrics.keepIssuers(next.rules.issuers.map((each) => each.issuer.url));
   };
-  const caller = new WebhookClient(reader);
+  const caller = new WebhookClient(reader, egress);
   const webhook = async (file: string, version: string): Promise<ReviewWebhook | undefined> =>
     file === "" ? undefined : { target: await readTarget(file), version: version as "v1", caller, clock, logger };
   const tokens = await webhook(options.authenticationTokenWebhookConfigFile, options.authenticationTokenWebhookVersion);
@@ -152,12 +160,22 @@ export async function createAuth(dependencies: AuthDependencies): Promise<AuthMo
   };
 }
 
-function readRules(options: APIServerOptions, text: string | undefined, ownIssuers: readonly string[]): AuthenticationRules {
+function readRules(
+  { options, egress, emulation }: AuthDependencies,
+  text: string | undefined,
+  ownIssuers: readonly string[],
+): AuthenticationRules {
   const file = options.authenticationConfig;
   if (text === undefined)
     return { issuers: [issuerOfFlags(options, readTextFile(options.oidcCaFile))].filter((issuer) => issuer !== undefined) };
   try {
     const rules = parseAuthenticationConfiguration(text, ownIssuers);
+    for (const { egressSelectorType: network } of rules.issuers.map(({ issuer }) => issuer)) {
+      if (!network) continue;
+      if (emulation !== undefined && !isGateOn(egressGate, emulation))
+        throw new Error(`egress selector is not supported when ${egressGate} feature gate is disabled`);
+      if (!(network in egress)) throw new Error(`oidc: egress lookup for "${network}" is not configured`);
+    }
     // Mistakes in expressions are the file's, too.
     for (const issuer of rules.issuers) compileClaims(issuer);
     return rules;

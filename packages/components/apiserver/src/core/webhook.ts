@@ -19,13 +19,15 @@ export interface WebhookTarget {
   readonly bearerToken?: string | undefined;
 }
 
+export interface CallOptions {
+  readonly timeoutMs: number;
+  readonly signal?: AbortSignal | undefined;
+  readonly headers?: Readonly<Record<string, string>> | undefined;
+}
+
 export class WebhookTimeout extends Error {}
 
 export interface WebhookCaller {
   /** Posts `body` as JSON (text is JSON already) and returns the answer's, in which long integers are exact; undefined for none. Rejects with an Error that says why there is none. */
-  call(
-    target: WebhookTarget,
-    body: object | string,
-    options: { readonly timeoutMs: number; readonly signal?: AbortSignal | undefined },
-  ): Promise<unknown>;
+  call(target: WebhookTarget, body: object | string, options: CallOptions): Promise<unknown>;
 }

@@ -4,6 +4,5 @@ import type { Relay } from "../proxy/relay.js";
 
 const refuse = async (): Promise<never> => unavailableInBrowser("open a network connection");
 
-export const socketRelay: Relay = { request: refuse, upgrade: refuse, get: refuse, resolveHost: refuse };
-export const kubeletSummaries = (): typeof refuse => refuse;
+export const socketRelay = (): Relay => ({ request: refuse, upgrade: refuse, get: refuse, resolveHost: refuse });
 export const serveScriptedExec = refuse;

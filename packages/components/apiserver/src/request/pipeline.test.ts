@@ -11,7 +11,7 @@ import { TestFront } from "../testing/test-front.js";
 import { Overloaded } from "./flow-control.js";
 import type { PipelineOptions } from "./pipeline.js";
 import type { RequestRecord } from "./record.js";
-import { timeWebhooks } from "./webhook-time.js";
+import { timings } from "./timing.js";
 
 const configMap = (name: string): FrontRequest => ({
   verb: "create",
@@ -196,7 +196,6 @@ describe.each(Object.entries(fronts))("a request over %s", (_, clientOf) => {
 
   it("counts neither queues nor webhooks against the latency objective, and counts throttling as a termination", async () => {
     let isFull = false;
-    const slow = timeWebhooks({ call: async () => test.clock.advance(3_000) }, test.clock);
     const front = frontWith({
       flowControl: {
         admit: () => {
@@ -207,7 +206,7 @@ describe.each(Object.entries(fronts))("a request over %s", (_, clientOf) => {
       },
       authorizer: {
         authorize: async (_, signal) => {
-          await slow.call({}, "", { timeoutMs: 10_000, signal });
+          await timings.get(signal as AbortSignal)?.call("validating-webhook", "", {}, async () => test.clock.advance(3_000));
           test.clock.advance(500);
           return { decision: "allow", reason: "" };
         },

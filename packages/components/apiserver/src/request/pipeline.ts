@@ -17,7 +17,7 @@ import { type Impersonator, wantedUserOf } from "./impersonation.js";
 import type { Interceptors } from "./interception.js";
 import { type Arrival, RequestRecord } from "./record.js";
 import type { RequestMetrics } from "./request-metrics.js";
-import { setDeadline, webhookMsOf } from "./webhook-time.js";
+import { type Span, Timing, timings } from "./timing.js";
 
 export interface PipelineOptions {
   readonly authenticator: Authenticator;
@@ -30,6 +30,8 @@ export interface PipelineOptions {
   readonly anonymousPaths?: readonly string[];
   readonly requestTimeoutMs: number;
   readonly auditor: Auditor;
+  /** Begins the span of an authenticated request, if it is part of a trace. */
+  readonly startSpan?: ((record: RequestRecord) => Span | undefined) | undefined;
   readonly metrics: RequestMetrics;
   readonly newAuditID: () => string;
   readonly clock: Clock;
@@ -63,7 +65,7 @@ export class Pipeline {
     const { clock, metrics, newAuditID } = this.options;
     const startMs = clock.monotonicMs();
     const auditID = arrival.credentials.headers.get("audit-id")?.[0] || newAuditID();
-    const record = new RequestRecord(arrival, auditID, clock.wallMs());
+    const record = new RequestRecord(arrival, auditID, clock.wallMs(), new Timing(clock));
     const isCounted = !record.isLongRunning;
     if (isCounted) this.#inFlight += 1;
     metrics.onRequestStart(record);
@@ -82,6 +84,7 @@ export class Pipeline {
       record.isTerminated = error instanceof Overloaded || record.code === 504;
     } finally {
       openTrail().complete(problem);
+      record.timing.span?.end((record.code ?? 0) >= 500, { "http.response.status_code": record.code ?? 200 });
       record.seat?.release();
       if (isCounted) this.#inFlight -= 1;
       metrics.onRequestEnd(record, (clock.monotonicMs() - startMs) / 1_000);
@@ -89,25 +92,26 @@ export class Pipeline {
   }
 
   async #pass(record: RequestRecord, service: Service, openTrail: () => void): Promise<void> {
-    const { arrival } = record;
-    const { flowControl, clock, interceptors } = this.options;
-    const deadline = record.isLongRunning ? undefined : this.#startDeadline(arrival);
+    const { arrival, timing } = record;
+    const { flowControl, interceptors, startSpan } = this.options;
+    const deadline = record.isLongRunning ? undefined : this.#startDeadline(record);
     const signal = deadline?.signal ?? arrival.signal;
     try {
+      timing.enter("authentication");
       const { user, warning, annotations = {} } = await this.#identify(arrival, signal);
       record.user = user;
       record.actor = user;
+      timing.enter(undefined);
+      timing.span = startSpan?.(record);
       openTrail();
       if (warning !== undefined) record.warnings.add(warning);
       for (const [key, value] of Object.entries(annotations)) record.audit.annotate(key, value);
       await this.#impersonate(record, user, signal);
-      const queuedMs = clock.monotonicMs();
-      try {
-        record.seat = await flowControl.admit(record, signal);
-      } finally {
-        record.waitedMs += clock.monotonicMs() - queuedMs;
-      }
+      timing.enter("apf-queue-wait");
+      record.seat = await flowControl.admit(record, signal);
+      timing.enter("authorization");
       await this.#authorize(record, signal);
+      timing.enter(undefined);
       const { info } = arrival;
       const isIntercepted = interceptors?.isEmpty === false && info.isResourceRequest;
       if (isIntercepted || info.verb === "watch") {
@@ -117,18 +121,19 @@ export class Pipeline {
       await service.dispatch(record, signal);
     } finally {
       deadline?.cancel();
-      record.waitedMs += webhookMsOf(signal);
+      timing.enter(undefined);
     }
   }
 
-  #startDeadline(arrival: Arrival): ReturnType<typeof startDeadline> {
+  #startDeadline({ arrival, timing }: RequestRecord): ReturnType<typeof startDeadline> {
     const { clock, requestTimeoutMs } = this.options;
     const { signal, expire } = arrival;
     const isWrite = arrival.info.isResourceRequest && singleWrites.has(arrival.info.verb);
     const timeoutMs = this.#timeoutOf(arrival, isWrite ? Math.min(requestTimeoutMs, writeTimeoutMaxMs) : requestTimeoutMs);
     const timer = expire && clock.after(timeoutMs, () => expire(timeoutReason()));
     const deadline = timer === undefined ? startDeadline(clock, timeoutMs, signal) : { signal, cancel: () => timer.cancel() };
-    setDeadline(deadline.signal, clock.monotonicMs() + timeoutMs);
+    timing.deadlineMs = clock.monotonicMs() + timeoutMs;
+    timings.set(deadline.signal, timing);
     return deadline;
   }
 
@@ -150,6 +155,7 @@ export class Pipeline {
   async #impersonate(record: RequestRecord, user: UserInfo, signal: AbortSignal): Promise<void> {
     const wanted = wantedUserOf(record.arrival.credentials.headers);
     if (wanted === undefined) return;
+    record.timing.enter("impersonation");
     const demand = async (attributes: AuthorizerAttributes): Promise<void> => {
       const { decision, reason } = await this.options.authorizer.authorize(attributes, signal);
       if (decision !== "allow") throw forbidden(attributes, reason);

@@ -6,6 +6,7 @@ import { isSelecting, type RequestInfo } from "../core/request-info.js";
 import { Warnings } from "../core/warnings.js";
 import type { Impersonation } from "./impersonation.js";
 import type { InterceptedRequest } from "./interception.js";
+import type { Timing } from "./timing.js";
 
 /** What a front reads off a request before anything is decided. */
 export interface Arrival {
@@ -56,8 +57,6 @@ export class RequestRecord {
   isDeprecated = false;
   /** Of the answer, once it has begun. */
   code: number | undefined;
-  /** Time in queues and webhooks. */
-  waitedMs = 0;
   /** The server refused or ended the request to protect itself. */
   isTerminated = false;
   #onAnswer: (() => void) | undefined;
@@ -66,6 +65,7 @@ export class RequestRecord {
     readonly arrival: Arrival,
     readonly auditID: string,
     readonly receivedWallMs: number,
+    readonly timing: Timing,
   ) {}
 
   /** Watches, logs and connections: they have no deadline, and many may be open. */

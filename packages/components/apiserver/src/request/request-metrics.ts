@@ -79,7 +79,8 @@ export function createRequestMetrics(registry: Registry): RequestMetrics {
       const labels = { ...subject, dry_run: record.arrival.dryRun };
       total.inc({ ...labels, code: String(record.code ?? 0) });
       if (labels.verb !== "WATCH") duration.observe(labels, seconds);
-      if (labels.verb !== "WATCH" && labels.dry_run === "") sliDuration.observe(subject, Math.max(0, seconds - record.waitedMs / 1_000));
+      if (labels.verb !== "WATCH" && labels.dry_run === "")
+        sliDuration.observe(subject, Math.max(0, seconds - record.timing.waitedMs / 1_000));
       const { group, version, resource, subresource } = subject;
       if (record.isDeprecated && record.hasEndpoint) deprecated.set({ group, removed_release: "", resource, subresource, version }, 1);
       if (record.isTerminated) terminations.inc({ ...subject, code: String(record.code ?? 0) });

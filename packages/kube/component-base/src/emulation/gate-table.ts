@@ -27,7 +27,7 @@ AnonymousAuthConfigurableEndpoints 1TTTT on
 AnyVolumeDataSource TTTTT on
 APIResponseCompression 11111 both
 APIServerIdentity 11111 off
-APIServerTracing 1TTTT off
+APIServerTracing 1TTTT on
 APIServerWebhookAuthenticationToken ....0 off
 APIServingWithRoutine 00000 internal
 AtomicFIFO ...11 internal
@@ -79,7 +79,7 @@ DeclarativeValidationBeta ...11 internal
 DeclarativeValidationTakeover 0000F internal
 DefaultPodSysctls ....0 off
 DeploymentReplicaSetTerminatingReplicas 00111 api
-DetectCacheInconsistency .1111 internal
+DetectCacheInconsistency .1111 both
 DevicePluginCDIDevices TTTTT on
 DisableAllocatorDualWrite 01TTT internal
 DisableCPUQuotaWithExclusiveCPUs 1111T on
@@ -282,7 +282,7 @@ StrictCostEnforcementForVAP TTTTT on
 StrictCostEnforcementForWebhooks TTTTT on
 StrictIPCIDRValidation 00011 api
 StructuredAuthenticationConfiguration 1TTTT on
-StructuredAuthenticationConfigurationEgressSelector .1111 off
+StructuredAuthenticationConfigurationEgressSelector .1111 both
 StructuredAuthenticationConfigurationJWKSMetrics ..111 off
 StructuredAuthorizationConfiguration TTTTT on
 SupplementalGroupsPolicy 11TTT on

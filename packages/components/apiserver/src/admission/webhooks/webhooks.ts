@@ -14,7 +14,7 @@ import {
 } from "@lenj/apimachinery";
 import type { admissionregistrationv1 } from "@lenj/proto/k8s";
 import type { KubeObject } from "../../auth/ports.js";
-import { deadlineMsOf } from "../../request/webhook-time.js";
+import { Timing, timings } from "../../request/timing.js";
 import { withAuthorizer } from "../expressions/authorizer.js";
 import { type Condition, checkConditions, compileConditions } from "../expressions/conditions.js";
 import { requestData } from "../expressions/request-data.js";
@@ -114,9 +114,14 @@ export class Webhooks {
     let answer: unknown;
     try {
       const timeoutMs = timeoutSeconds * 1_000;
-      const leftSeconds = Math.ceil((deadlineMsOf(write.signal) - startMs) / 1_000);
+      const { signal } = write;
+      const timing = timings.get(signal) ?? new Timing(clock);
+      const leftSeconds = Math.ceil((timing.deadlineMs - startMs) / 1_000);
       const config = { ...withTimeout(clientConfig, Math.min(timeoutSeconds, leftSeconds)), ...credentialsFor(clientConfig, this.#users) };
-      answer = await this.#tools.webhooks.call(config, review, { timeoutMs, signal: write.signal });
+      const kind = isMutating ? "mutating" : "validating";
+      answer = await timing.call(`${kind}-webhook`, `Call ${kind} webhook`, { webhook: name, operation: write.operation }, (headers) =>
+        this.#tools.webhooks.call(config, review, { timeoutMs, signal, headers }),
+      );
       checkTypes(answer, review);
     } catch (error) {
       write.signal.throwIfAborted();

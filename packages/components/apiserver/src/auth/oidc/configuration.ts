@@ -24,6 +24,7 @@ export interface JWTIssuer {
     readonly certificateAuthority?: string;
     readonly audiences: readonly string[];
     readonly audienceMatchPolicy?: string;
+    readonly egressSelectorType?: "controlplane" | "cluster";
   };
   readonly claimMappings: {
     readonly username: ClaimOrExpression;
@@ -104,8 +105,8 @@ function* problemsOf(settings: JWTIssuer, ownIssuers: readonly string[]): Genera
   const invalid = (path: string, value: unknown, why: string): string => `${path}: Invalid value: ${JSON.stringify(value)}: ${why}`;
   if (ownIssuers.includes(url)) yield invalid("issuer.url", url, `URL must not overlap with disallowed issuers: [${ownIssuers.join(" ")}]`);
   if (/[?#@]/.test(url)) yield invalid("issuer.url", url, "URL must not contain a query, a fragment, a username or password");
-  if ("egressSelectorType" in issuer && issuer.egressSelectorType)
-    yield invalid("issuer.egressSelectorType", issuer.egressSelectorType, "Lenj has no egress selector; remove the field");
+  if (issuer.egressSelectorType && !["controlplane", "cluster"].includes(issuer.egressSelectorType))
+    yield invalid("issuer.egressSelectorType", issuer.egressSelectorType, "egress selector must be either controlplane or cluster");
   const { discoveryURL = "" } = issuer;
   if (discoveryURL.replace(/\/+$/, "") === url.replace(/\/+$/, ""))
     yield invalid("issuer.discoveryURL", discoveryURL, "discoveryURL must be different from URL");

@@ -10,7 +10,7 @@ import { issuerNamedBy, TokenVerifier, type VerifierTools } from "./verifier.js"
 /** Gets the token at `endpoint`. Rejects with an Error that says why there is none. */
 export type FetchClaim = (
   endpoint: string,
-  options: { readonly accessToken: string | undefined; readonly certificateAuthority: string | undefined },
+  options: { readonly accessToken: string | undefined; readonly issuer: JWTIssuer["issuer"] },
 ) => Promise<string>;
 
 interface Source {
@@ -51,8 +51,7 @@ export class DistributedClaim {
   }
 
   async #fetch(endpoint: string, accessToken: string | undefined): Promise<unknown> {
-    const { certificateAuthority } = this.#settings.issuer;
-    const token = await this.#tools.fetchClaim(endpoint, { accessToken, certificateAuthority });
+    const token = await this.#tools.fetchClaim(endpoint, { accessToken, issuer: this.#settings.issuer });
     const claims = await this.#verifierOf(issuerNamedBy(token)).verify(token);
     if (!(this.#claim in claims))
       throw new Error(`jwt returned by distributed claim endpoint ${JSON.stringify(endpoint)} did not contain claim: ${this.#claim}`);
@@ -63,9 +62,8 @@ export class DistributedClaim {
     let verifier = this.#verifiers.get(url);
     if (verifier === undefined) {
       const { issuer, algorithms } = this.#settings;
-      const { audiences, certificateAuthority } = issuer;
-      const about = { url, audiences, ...(certificateAuthority !== undefined && { certificateAuthority }) };
-      verifier = new TokenVerifier({ issuer: about, ...(algorithms && { algorithms }) }, this.#tools);
+      const { discoveryURL: _ofAnother, ...shared } = issuer;
+      verifier = new TokenVerifier({ issuer: { ...shared, url }, ...(algorithms && { algorithms }) }, this.#tools);
       const [oldest] = this.#verifiers.keys();
       if (this.#verifiers.size >= issuersMax && oldest !== undefined) this.#verifiers.delete(oldest);
       this.#verifiers.set(url, verifier);

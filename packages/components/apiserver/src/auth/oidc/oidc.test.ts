@@ -51,7 +51,7 @@ function server(
 
 it.each<[object, object, string]>([
   [{ audiences: ["a", "b"] }, {}, "audienceMatchPolicy must be MatchAny for multiple audiences"],
-  [{ egressSelectorType: "cluster" }, {}, "no egress selector"],
+  [{ egressSelectorType: "etcd" }, {}, "either controlplane or cluster"],
   [{ url: "https://own" }, {}, "URL must not overlap with disallowed issuers"],
   [{}, { username: { expression: "claims.email" } }, "claims.email_verified must be used"],
   [{}, { extra: [{ key: "team", valueExpression: "claims.team" }] }, "must be a domain-prefixed path"],

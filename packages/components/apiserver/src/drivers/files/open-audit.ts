@@ -7,6 +7,7 @@ import type { APIServerOptions } from "../../options.js";
 import { WebhookClient } from "../outbound/webhook-client.js";
 import { readTarget } from "../outbound/webhook-target.js";
 import { openAuditLog } from "./audit-log.js";
+import type { Egress } from "./open-egress.js";
 import { readTextFile } from "./text-file.js";
 
 interface OpenSink extends AuditSink {
@@ -18,6 +19,7 @@ const callMsMax = 30_000;
 /** Undefined: nothing is written down. */
 export async function openAudit(
   options: APIServerOptions,
+  egress: Egress,
   context: Pick<ComponentContext, "clock" | "logger">,
 ): Promise<{ readonly auditor: Auditor; close(): Promise<void> } | undefined> {
   const file = options.auditPolicyFile;
@@ -30,7 +32,7 @@ export async function openAudit(
     throw new Error(`Cannot use ${file}: ${(cause as Error).message}`, { cause });
   }
   const sinks: OpenSink[] = [];
-  if (options.auditWebhookConfigFile !== "") sinks.push(await openWebhook(options, context));
+  if (options.auditWebhookConfigFile !== "") sinks.push(await openWebhook(options, egress, context));
   if (options.auditLogPath !== "")
     sinks.push(
       openAuditLog({
@@ -55,9 +57,13 @@ export async function openAudit(
   };
 }
 
-async function openWebhook(options: APIServerOptions, context: Pick<ComponentContext, "clock" | "logger">): Promise<OpenSink> {
+async function openWebhook(
+  options: APIServerOptions,
+  egress: Egress,
+  context: Pick<ComponentContext, "clock" | "logger">,
+): Promise<OpenSink> {
   const target = await readTarget(options.auditWebhookConfigFile);
-  const client = new WebhookClient();
+  const client = new WebhookClient(undefined, egress);
   const batches = new AuditBatches({
     eventsMax: options.auditWebhookBatchBufferSize,
     batchEventsMax: options.auditWebhookBatchMaxSize,

@@ -5,20 +5,31 @@
 // P2. When either side ends, the other ends; nothing is kept.
 // Source: k8s.io/apimachinery pkg/util/proxy/upgradeaware.go.
 
-import { type ClientRequest, request as httpRequest, type IncomingMessage, type RequestOptions } from "node:http";
-import { request as httpsRequest } from "node:https";
+import { type ClientRequest, Agent as HTTPAgent, request as httpRequest, type IncomingMessage, type RequestOptions } from "node:http";
+import { Agent as HTTPSAgent, request as httpsRequest } from "node:https";
 import type { Readable } from "node:stream";
 import { newServiceUnavailable } from "@lenj/apimachinery";
 import { defined, readStart } from "@lenj/base";
 import { relayUpgrade as relayConnection } from "@lenj/streaming";
 import { isReadablePage, withRewrittenLinks } from "../../proxy/page-links.js";
 import { rewriteLink } from "../../proxy/proxied-path.js";
-import { forwardedHeaders, hopHeaders, type RelayOptions, type RelayTarget } from "../../proxy/relay.js";
+import { forwardedHeaders, hopHeaders, type Relay, type RelayOptions, type RelayTarget } from "../../proxy/relay.js";
 import type { Exchange, UpgradeRequest } from "../../rest/exchange.js";
+import { resolveHost } from "../outbound/resolve-host.js";
 import { checkAlternativeNames, describeConnectionError } from "../outbound/server-identity.js";
+import { type Tunnel, through } from "../outbound/tunnel.js";
+
+type Route = RelayTarget & { readonly tunnel: Tunnel | undefined };
+
+export const socketRelay = (tunnel?: Tunnel): Relay => ({
+  request: (exchange, target, options) => relayRequest(exchange, { ...target, tunnel }, options),
+  upgrade: (client, target, headers) => relayUpgrade(client, { ...target, tunnel }, headers),
+  get: (target, options) => ask({ ...target, tunnel }, options),
+  resolveHost,
+});
 
 /** A request whose answer is passed on as it comes, each piece at once. */
-export async function relayRequest(exchange: Exchange, target: RelayTarget, options: RelayOptions): Promise<void> {
+async function relayRequest(exchange: Exchange, target: Route, options: RelayOptions): Promise<void> {
   const { signal, refusal, pagePrefix } = options;
   const sent = { ...forwardedHeaders(exchange.headers(), exchange.remoteAddress, options.dropped), ...options.headers };
   const ownHost = exchange.header("host") ?? exchange.header(":authority");
@@ -65,8 +76,8 @@ export async function relayRequest(exchange: Exchange, target: RelayTarget, opti
 }
 
 /** A question of this server's own; the answer's body is at most a few megabytes. */
-export async function ask(
-  target: RelayTarget,
+async function ask(
+  target: Route,
   options: { readonly headers: Record<string, string | string[]>; readonly signal: AbortSignal },
 ): Promise<{ readonly code: number; readonly text: string }> {
   const request = open(target, { method: "GET", ...options });
@@ -75,10 +86,10 @@ export async function ask(
   return { code: response.statusCode ?? 500, text: await readText(response, askedBytesMax) };
 }
 
-const askedBytesMax = 8 * 1024 * 1024;
+const askedBytesMax = 16 * 1024 * 1024;
 
 /** Relays an upgrade. Resolves when both sides ended. Rejects with StatusError while the client can still be told. */
-export async function relayUpgrade(client: UpgradeRequest, target: RelayTarget, headers: Record<string, string | string[]>): Promise<void> {
+async function relayUpgrade(client: UpgradeRequest, target: Route, headers: Record<string, string | string[]>): Promise<void> {
   const request = open(target, {
     method: client.request.method ?? "GET",
     headers: { ...headers, connection: "Upgrade", upgrade: client.request.headers.upgrade ?? "" },
@@ -99,10 +110,7 @@ async function readText(response: IncomingMessage, bytesMax = refusalBytesMax): 
   return (await readStart(response, bytesMax)).toString("utf8").slice(0, bytesMax);
 }
 
-function open(
-  target: RelayTarget,
-  options: { method: string; headers: Record<string, string | string[]>; signal?: AbortSignal },
-): ClientRequest {
+function open(target: Route, options: { method: string; headers: Record<string, string | string[]>; signal?: AbortSignal }): ClientRequest {
   const { tls } = target;
   const common: RequestOptions = {
     host: target.host,
@@ -111,7 +119,7 @@ function open(
     method: options.method,
     headers: options.headers,
     ...(options.signal !== undefined && { signal: options.signal }),
-    agent: false,
+    agent: through(target.tunnel, target.scheme === "http" ? new HTTPAgent() : new HTTPSAgent()),
   };
   const request =
     target.scheme === "http"

@@ -5,6 +5,7 @@ import { once } from "node:events";
 import { type ClientHttp2Session, connect, type OutgoingHttpHeaders } from "node:http2";
 import { type ConnectionOptions, connect as connectTLS } from "node:tls";
 import { getOrInsert, keptConnections, readWhole, unlessAborted } from "@lenj/base";
+import type { Tunnel } from "./tunnel.js";
 
 /** Source: the TLSHandshakeTimeout of client-go. */
 const handshakeTimeoutMs = 10_000;
@@ -13,6 +14,8 @@ export class HTTP2Sessions {
   /** Undefined: the server chose HTTP/1.1. */
   readonly #sessions = new Map<string, Promise<ClientHttp2Session | undefined>>();
   readonly #sockets = new Set<{ destroy(error: Error): void }>();
+
+  constructor(private readonly tunnel: Tunnel | undefined) {}
 
   /** Undefined, and nothing was sent, if the server does not speak HTTP/2. */
   async post(
@@ -38,7 +41,11 @@ export class HTTP2Sessions {
   }
 
   async #open(key: string, tls: ConnectionOptions): Promise<ClientHttp2Session | undefined> {
-    const socket = connectTLS({ ...tls, ALPNProtocols: ["h2", "http/1.1"] }).setNoDelay(true);
+    const socket = connectTLS({
+      ...tls,
+      socket: this.tunnel?.(tls.host ?? "", tls.port ?? 443),
+      ALPNProtocols: ["h2", "http/1.1"],
+    }).setNoDelay(true);
     this.#sockets.add(socket);
     socket.once("close", () => this.#sockets.delete(socket)).on("error", () => {}); // The handshake or the session reports it.
     const timer = setTimeout(() => socket.destroy(new Error("net/http: TLS handshake timeout")), handshakeTimeoutMs);

@@ -1,7 +1,7 @@
 import { createServer, type Server } from "node:https";
 import type { AddressInfo } from "node:net";
 import { createSelfSigned } from "@lenj/component-base/pki";
-import { fetchIssuerKeys } from "./issuer-keys.js";
+import { Issuers } from "./issuer-keys.js";
 
 let server: Server;
 let url: string;
@@ -24,19 +24,19 @@ beforeAll(async () => {
 });
 afterAll(() => new Promise((resolve) => server.close(resolve)));
 
-describe("fetchIssuerKeys()", () => {
+describe("Issuers", () => {
   it("finds an issuer's keys by its discovery document", async () => {
-    expect(await fetchIssuerKeys({ url, certificateAuthority, audiences: [] })).toEqual({ keys: [{ kid: "one" }] });
+    expect(await new Issuers().fetchKeys({ url, certificateAuthority, audiences: [] })).toEqual({ keys: [{ kid: "one" }] });
   });
 
   it("says what is wrong with an issuer", async () => {
-    await expect(fetchIssuerKeys({ url: `${url}/other`, certificateAuthority, audiences: [] })).rejects.toThrow(
+    await expect(new Issuers().fetchKeys({ url: `${url}/other`, certificateAuthority, audiences: [] })).rejects.toThrow(
       "the response status is 404",
     );
-    await expect(fetchIssuerKeys({ url, audiences: [] })).rejects.toThrow("certificate");
+    await expect(new Issuers().fetchKeys({ url, audiences: [] })).rejects.toThrow("certificate");
     const discoveryURL = `${url}/.well-known/openid-configuration`;
-    await expect(fetchIssuerKeys({ url: "https://id.example.com", discoveryURL, certificateAuthority, audiences: [] })).rejects.toThrow(
-      "issuer did not match the issuer returned by provider",
-    );
+    await expect(
+      new Issuers().fetchKeys({ url: "https://id.example.com", discoveryURL, certificateAuthority, audiences: [] }),
+    ).rejects.toThrow("issuer did not match the issuer returned by provider");
   });
 });

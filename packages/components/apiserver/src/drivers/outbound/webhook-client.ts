@@ -4,7 +4,7 @@
 // W1. Only a URL on loopback is called over HTTP/2: one connection for all calls would load only one of a webhook's replicas.
 // Source: k8s.io/apiserver pkg/util/webhook.
 
-import { request as httpRequest } from "node:http";
+import { Agent as HTTPAgent, request as httpRequest } from "node:http";
 import { Agent, request as httpsRequest } from "node:https";
 import { posix } from "node:path";
 import { newGenericServerResponse } from "@lenj/apimachinery";
@@ -12,10 +12,12 @@ import { parseExactJSON, stringifyExactJSON } from "@lenj/apimachinery/schema";
 import { fetchText, keptConnections } from "@lenj/base";
 import type { ClientRequest } from "@lenj/component-base";
 import type { ObjectReader } from "../../auth/ports.js";
-import { type WebhookCaller, type WebhookTarget, WebhookTimeout } from "../../core/webhook.js";
+import { type CallOptions, type WebhookCaller, type WebhookTarget, WebhookTimeout } from "../../core/webhook.js";
 import { endpointOfService } from "../../proxy/service-location.js";
+import type { Egress } from "../files/open-egress.js";
 import { HTTP2Sessions } from "./http2-sessions.js";
 import { checkAlternativeNames, describeConnectionError } from "./server-identity.js";
+import { through } from "./tunnel.js";
 
 const answerBytesMax = 64 * 1024 * 1024;
 const idleConnectionsPerHostMax = 25;
@@ -32,26 +34,27 @@ interface Address {
 
 export class WebhookClient implements WebhookCaller {
   readonly #reader: ObjectReader | undefined;
-  readonly #agent = new Agent({
-    ...keptConnections,
-    maxFreeSockets: idleConnectionsPerHostMax,
-    checkServerIdentity: checkAlternativeNames,
-  });
-  readonly #http2 = new HTTP2Sessions();
+  /** Services are in the cluster's network, and URLs in the control plane's. An endpoint that is given needs no proxy. */
+  readonly #agents: Readonly<Record<"service" | "url" | "endpoint", Agent>>;
+  readonly #http2: HTTP2Sessions;
 
   /** Without a reader it finds URLs, but no services. */
   constructor(
     reader?: ObjectReader,
+    private readonly egress: Egress = {},
     private readonly onRequest?: (request: ClientRequest) => void,
   ) {
     this.#reader = reader;
+    const kept = { ...keptConnections, maxFreeSockets: idleConnectionsPerHostMax, checkServerIdentity: checkAlternativeNames };
+    this.#agents = {
+      service: through(egress.cluster, new Agent(kept)),
+      url: through(egress.controlplane, new Agent(kept)),
+      endpoint: new Agent(kept),
+    };
+    this.#http2 = new HTTP2Sessions(egress.controlplane);
   }
 
-  async call(
-    target: WebhookTarget,
-    body: object | string,
-    options: { timeoutMs: number; signal?: AbortSignal | undefined },
-  ): Promise<unknown> {
+  async call(target: WebhookTarget, body: object | string, options: CallOptions): Promise<unknown> {
     const address = this.#addressOf(target);
     const timeout = AbortSignal.timeout(options.timeoutMs);
     const signal = options.signal === undefined ? timeout : AbortSignal.any([options.signal, timeout]);
@@ -67,6 +70,7 @@ export class WebhookClient implements WebhookCaller {
         signal,
         ca: ca === "" ? undefined : ca,
         target,
+        extra: options.headers,
       });
     } catch (error) {
       count(undefined);
@@ -91,7 +95,7 @@ export class WebhookClient implements WebhookCaller {
   }
 
   close(): void {
-    this.#agent.destroy();
+    for (const agent of Object.values(this.#agents)) agent.destroy();
     this.#http2.close();
   }
 
@@ -119,7 +123,7 @@ export class WebhookClient implements WebhookCaller {
   async #post(
     address: Address,
     body: string,
-    { signal, ca, target }: { signal: AbortSignal; ca: string | undefined; target: WebhookTarget },
+    { signal, ca, target, extra }: { signal: AbortSignal; ca: string | undefined; target: WebhookTarget; extra: CallOptions["headers"] },
   ): Promise<{ code: number; text: string }> {
     const { path, servername } = address;
     const { host, port } = address.locate();
@@ -136,6 +140,7 @@ export class WebhookClient implements WebhookCaller {
     };
     const authority = `${servername.includes(":") ? `[${servername}]` : servername}:${port}`;
     const headers = {
+      ...extra,
       ...(target.bearerToken !== undefined && !isPlain && { authorization: `Bearer ${target.bearerToken}` }),
       "content-type": "application/json",
       accept: "application/json",
@@ -150,10 +155,9 @@ export class WebhookClient implements WebhookCaller {
       if (response !== undefined) return response;
     }
     const options = { ...tls, path, signal, method: "POST", headers: { ...headers, host: authority } };
-    return fetchText(
-      isPlain ? httpRequest({ ...options, agent: false }) : httpsRequest({ ...options, agent: this.#agent }),
-      answerBytesMax,
-      body,
-    );
+    if (isPlain)
+      return fetchText(httpRequest({ ...options, agent: through(this.egress.controlplane, new HTTPAgent()) }), answerBytesMax, body);
+    const agent = this.#agents[target.endpoint ? "endpoint" : target.service ? "service" : "url"];
+    return fetchText(httpsRequest({ ...options, agent }), answerBytesMax, body);
   }
 }

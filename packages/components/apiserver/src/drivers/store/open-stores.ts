@@ -10,6 +10,7 @@ import { compactionRecord } from "./compaction-record.js";
 import { runCompactor } from "./compactor.js";
 import { EtcdStorage } from "./etcd-storage.js";
 import { openEncryption } from "./open-encryption.js";
+import { timedStorage } from "./timed-storage.js";
 
 export interface OpenedStores {
   /** Of the main store. */
@@ -28,7 +29,7 @@ export function openStores(options: APIServerOptions, reloads: ConfigurationMetr
     const client = createEtcdClient({ endpoints, tls, logger });
     const compact: SeparateStore["compact"] = (signal, isPaused) =>
       runCompactor({ isPaused, client, clock, logger, intervalMs, record: compactionRecord(client, clock) }, signal);
-    const storage = encryption.around(new EtcdStorage(client, clock, endpoints, logger, keyRoot));
+    const storage = encryption.around(timedStorage(new EtcdStorage(client, clock, endpoints, logger, keyRoot)));
     return { client, storage, compact: intervalMs === 0 ? undefined : compact };
   };
   const { client, ...main } = open(options.etcdServers);
