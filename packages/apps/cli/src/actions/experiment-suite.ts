@@ -28,14 +28,15 @@ type Case = LoadedSuite["cases"][number];
 /** Resolves with the exit code for the worst verdict. */
 export async function runSuite(name: string, options: SuiteOptions): Promise<number> {
   const suite = loadSuite(name, Object.fromEntries((options.set ?? []).map(parseOverride)));
-  const { repeat = suite.repeat, report = [], output = freeDirectory(name) } = options;
-  if (repeat < 1) throw new Error("--repeat must be at least 1");
+  const { repeat, report = [], output = freeDirectory(name) } = options;
+  if (repeat !== undefined && repeat < 1) throw new Error("--repeat must be at least 1");
   const cases = selectCases(suite, options.fault);
   for (const file of report) chooseReportForm(file, suiteForms);
   if (existsSync(output) && readdirSync(output).length > 0)
     throw new Error(`${output} is not empty. Name another directory with --output.`);
   // One run of every case comes first, so that the table is whole early.
-  const queue = Array.from({ length: repeat }, () => cases).flat();
+  const rounds = repeat ?? Math.max(...cases.map((one) => one.repeat));
+  const queue = Array.from({ length: rounds }, (_, round) => cases.filter((one) => round < (repeat ?? one.repeat))).flat();
   const runs: SuiteRun[] = [];
   const outcome: SuiteOutcome = { name: suite.name, runs, planned: queue.length };
   const writeTables = (files: readonly string[]): void => {

@@ -6,7 +6,6 @@ import { type LoadedExperiment, loadExperiment } from "./experiment-file.js";
 
 export interface LoadedSuite {
   readonly name: string;
-  readonly repeat: number;
   readonly cases: readonly (Omit<SuiteCase, "text"> & { readonly loaded: LoadedExperiment })[];
 }
 
@@ -15,11 +14,8 @@ export const isSuiteFile = (name: string): boolean => isSuite({ name, text: read
 /** Throws ExperimentError. */
 export function loadSuite(name: string, overrides?: Readonly<Record<string, string>>): LoadedSuite {
   const source = readUserText(name, experimentBytesMax);
-  const { repeat, cases, samples } = planSuite({ name, text: source }, overrides);
-  const [first] = samples.map((text) => loadExperiment(name, text, source));
-  return {
-    name: first?.experiment.name ?? name,
-    repeat,
-    cases: cases.map(({ text, ...about }) => ({ ...about, loaded: loadExperiment(name, text, source) })),
-  };
+  let title = name;
+  const check = (text: string): void => void (title = loadExperiment(name, text, source).experiment.name);
+  const cases = planSuite({ name, text: source }, check, overrides);
+  return { name: title, cases: cases.map(({ text, ...about }) => ({ ...about, loaded: loadExperiment(name, text, source) })) };
 }

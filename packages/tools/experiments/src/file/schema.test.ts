@@ -27,10 +27,12 @@ it("accepts every example", () => {
   expect(names.length).toBeGreaterThan(14);
   for (const name of names) {
     const file = { name, text: readFileSync(new URL(name, examples), "utf8") };
-    for (const text of isSuite(file) ? planSuite(file).samples : [file.text]) {
+    const check = (text: string) => {
       const { value } = parseYAML(text);
       expect([name, validate(value), refusalOf(value)]).toEqual([name, true, ""]);
-    }
+    };
+    if (isSuite(file)) planSuite(file, check);
+    else check(file.text);
   }
 });
 

@@ -4,7 +4,7 @@
 import { isJSONObject } from "@lenj/apimachinery";
 import { readDurationMs } from "@lenj/lab";
 import { type Document, isMap, isNode, isScalar, isSeq, parseDocument, visit } from "yaml";
-import { type ExperimentFile, type FileProblem, refuseProblems } from "../file/file-problems.js";
+import { ExperimentError, type ExperimentFile, type FileProblem, refuseProblems } from "../file/file-problems.js";
 import { duration, FieldReader, integer, readFields } from "../file/format/index.js";
 import { readDocument } from "../file/parse-experiment.js";
 import { standardFaults } from "./standard-faults.js";
@@ -25,14 +25,8 @@ export interface SuiteCase {
   /** "mode=sync, replicas=3". Empty without a matrix. */
   readonly setting: string;
   readonly fault: string;
-  readonly text: string;
-}
-
-export interface SuitePlan {
   readonly repeat: number;
-  readonly cases: readonly SuiteCase[];
-  /** For each setting, an experiment with all faults at their positions in the file, so that a problem gets its line. */
-  readonly samples: readonly string[];
+  readonly text: string;
 }
 
 /** Whether `lenj experiment run` could not take the file. */
@@ -40,41 +34,69 @@ export function isSuite(file: ExperimentFile): boolean {
   const value = readDocument(file);
   if (!isJSONObject(value)) return false;
   const { faults, load, duration: length } = value;
-  const isStandard = length === undefined && faults === undefined && JSON.stringify(load ?? {}).includes('"members":');
+  const isTimed = Array.isArray(faults) && faults.some((one) => isJSONObject(one) && "at" in one);
   return (
-    isStandard ||
+    (length === undefined && !isTimed && isJSONObject(load) && "stores" in load) ||
     suiteKeys.some((key) => key in value) ||
     (Array.isArray(faults) && faults.some((one) => !isJSONObject(one) || "name" in one))
   );
 }
 
-/** `overrides` replace a variable, or all values of a key of the matrix. Throws ExperimentError. */
-export function planSuite(file: ExperimentFile, overrides: Readonly<Record<string, string>> = {}): SuitePlan {
-  const problems: FileProblem[] = [];
-  const { repeat, for: forMs } = readFields(new FieldReader(readDocument(file), [], problems), suiteFields);
-  refuseProblems(file, problems);
+/**
+ * `overrides` replace a variable, or all values of a key of the matrix. `check` throws for the text of an experiment that is not valid.
+ * Throws ExperimentError.
+ */
+export function planSuite(
+  file: ExperimentFile,
+  check: (text: string) => void,
+  overrides: Readonly<Record<string, string>> = {},
+): SuiteCase[] {
+  // For its messages about a file that is not one YAML document.
+  readDocument(file);
   const document = parseDocument(file.text.replace(/\r\n?/g, "\n"), { schema: "failsafe", logLevel: "silent" });
+  const problems: FileProblem[] = [];
   const settings = readSettings(document, overrides, problems);
   refuseProblems(file, problems);
-  for (const key of suiteKeys) document.delete(key);
-  const planned = settings.map(({ label, values }) => {
-    const own = substitute(document, values);
-    const faults = readFaults(own, forMs, problems);
-    refuseProblems(file, problems);
-    const format = (name: string, entries: readonly object[]): string => formatExperiment(own, name, entries, forMs);
-    return {
-      sample: format(
-        "",
-        faults.map(({ entry }) => entry),
-      ),
-      cases: faults.map(({ name, entry }) => ({
-        setting: label,
-        fault: name,
-        text: format([label, name].filter(Boolean).join(", "), [entry]),
-      })),
-    };
+  const refusals = new Map<string, ExperimentError>();
+  const cases = settings.flatMap(({ label, values }) => {
+    try {
+      return planSetting(file, substitute(document, values), label, check);
+    } catch (error) {
+      if (!(error instanceof ExperimentError)) throw error;
+      refusals.set(label, error);
+      return [];
+    }
   });
-  return { repeat, cases: planned.flatMap(({ cases }) => cases), samples: planned.map(({ sample }) => sample) };
+  const [[label, refusal] = []] = refusals;
+  if (refusal === undefined) return cases;
+  const isOfAll = cases.length === 0 && [...refusals.values()].every(({ message }) => message === refusal.message);
+  throw isOfAll ? refusal : new ExperimentError(`${refusal.message}\nThis is in the setting ${label}.`);
+}
+
+function planSetting(file: ExperimentFile, document: Document, setting: string, check: (text: string) => void): SuiteCase[] {
+  const problems: FileProblem[] = [];
+  const { repeat, for: forMs } = readFields(new FieldReader(document.toJS(), [], problems), suiteFields);
+  refuseProblems(file, problems);
+  for (const key of suiteKeys) document.delete(key);
+  // The standard faults derive from a store, so a mistake there must be reported before they repeat it.
+  if (document.has("load")) check(formatExperiment(document, "", [], forMs));
+  const faults = readFaults(document, forMs, problems);
+  refuseProblems(file, problems);
+  // With all faults at their positions in the file, so that a problem gets its line.
+  check(
+    formatExperiment(
+      document,
+      "",
+      faults.map(({ entry }) => entry),
+      forMs,
+    ),
+  );
+  return faults.map(({ name, entry }) => ({
+    setting,
+    fault: name,
+    repeat,
+    text: formatExperiment(document, [setting, name].filter(Boolean).join(", "), [entry], forMs),
+  }));
 }
 
 interface Setting {
@@ -165,7 +187,8 @@ function formatExperiment(document: Document, suffix: string, faults: readonly o
   own.set("faults", own.createNode(faults.map((one) => (isNode(one) ? one.clone() : one))));
   if (own.has("name") && suffix !== "") own.set("name", `${own.get("name")}: ${suffix}`);
   const entries: Record<string, unknown>[] = own.toJS().faults;
-  if (!own.has("duration")) own.set("duration", `${Math.ceil(Math.max(...entries.map((one) => endMsOf(one, forMs)))) + tailMs}ms`);
+  if (!own.has("duration"))
+    own.set("duration", `${Math.ceil(Math.max(...(entries.length > 0 ? entries : [{}]).map((one) => endMsOf(one, forMs)))) + tailMs}ms`);
   if (!own.has("expect")) own.set("expect", own.createNode({}));
   if (isMap(own.get("expect")) && !own.hasIn(["expect", "healedWithin"])) own.setIn(["expect", "healedWithin"], "2m");
   return own.toString({ lineWidth: 0, verifyAliasOrder: false });

@@ -9,8 +9,10 @@ const head = `name: db
 load:
   stores: [{ kind: redis, address: "db:6379", members: app=db }]
 `;
-const plan = (rest: string, overrides?: Record<string, string>) => planSuite({ name: "s.yaml", text: head + rest }, overrides);
-const experimentsOf = (rest: string) => plan(rest).cases.map(({ text }) => parseExperiment({ name: "s.yaml", text }));
+const planOf = (source: string, overrides?: Record<string, string>) =>
+  planSuite({ name: "s.yaml", text: source }, (text) => parseExperiment({ name: "s.yaml", text, source }), overrides);
+const plan = (rest: string, overrides?: Record<string, string>) => planOf(head + rest, overrides);
+const experimentsOf = (rest: string) => plan(rest).map(({ text }) => parseExperiment({ name: "s.yaml", text }));
 
 describe("a suite's file", () => {
   it("needs only a store with members", () => {
@@ -37,14 +39,14 @@ describe("a suite's file", () => {
 matrix: { version: [1.10, 2], mode: [on] }
 setup: [{ run: [echo, $(version), $(mode), $(note), $(date)] }]
 faults: [kill, { name: slow, delay: node-1, latency: 5ms }]`;
-    expect(plan(rest).cases.map(({ setting, fault }) => `${setting} ${fault}`)).toEqual(
+    expect(plan(rest).map(({ setting, fault }) => `${setting} ${fault}`)).toEqual(
       ["1.10", "2"].flatMap((version) => ["kill", "slow"].map((fault) => `version=${version}, mode=on ${fault}`)),
     );
     expect(experimentsOf(rest)[1]).toMatchObject({
       setup: [{ argv: ["echo", "1.10", "on", "a: 'b' #c", "$(date)"] }],
       faults: [{ key: "delay", atMs: 3_000 }],
     });
-    expect(plan(rest, { version: "3" }).cases.map(({ setting }) => setting)).toEqual(["version=3, mode=on", "version=3, mode=on"]);
+    expect(plan(rest, { version: "3" }).map(({ setting }) => setting)).toEqual(["version=3, mode=on", "version=3, mode=on"]);
   });
 
   it("runs each fault until five seconds after its end", () => {
@@ -63,8 +65,24 @@ faults: [kill, { name: slow, delay: node-1, latency: 5ms }]`;
 
   it("names the user's line for a mistake in a fault", () => {
     const source = `${head}repeat: 2\nfaults:\n  - kill\n  - { name: a, pause: node-1, fro: 1s }`;
-    const [text = ""] = planSuite({ name: "s.yaml", text: source }).samples;
-    expect(() => parseExperiment({ name: "s.yaml", text, source })).toThrow(/^s\.yaml:7: .*fro/);
+    expect(() => planOf(source)).toThrow(/^s\.yaml:7: .*fro/);
+  });
+
+  it.each([
+    [head.replace("app=db", "{ app: db }"), /^s\.yaml:3: load.stores\[0\].members must be a string, is a mapping$/],
+    [head.replace("members", "member"), /^s\.yaml:3: [^\n]*member\b[^\n]*$/],
+    [head.replace(", members: app=db", ""), /need an entry of load.stores with `members`$/],
+    [`${head}faults: [{ kill: { pods: app=db } }]`, /needs a `name`/],
+    [`${head}for: $(t)\nmatrix: { t: [1s, soon] }`, /^s\.yaml:4: for must be .*\nThis is in the setting t=soon\.$/],
+  ])("is recognized in spite of a mistake, which is named once: %#", (text, message) => {
+    expect(isSuite({ name: "s.yaml", text })).toBe(true);
+    expect(() => planOf(text)).toThrow(message);
+  });
+
+  it("takes variables in its own keys", () => {
+    const rest = "for: $(t)s\nrepeat: $(t)\nmatrix: { t: [1, 2] }\nfaults: [pause]";
+    expect(plan(rest).map(({ repeat }) => repeat)).toEqual([1, 2]);
+    expect(experimentsOf(rest).map(({ faults }) => faults[0]?.forMs)).toEqual([1_000, 2_000]);
   });
 });
 
