@@ -84,6 +84,13 @@ describeLab("a lab of upstream's components", () => {
 
   it("runs an experiment", async () => expect(await reader.type("lenj experiment run experiment.yaml")).toContain("PASSED"));
 
+  it("runs a suite in place, because it has no fork", async () => {
+    const suite = experiment.replace(/^faults: .*$/m, "faults: [{ name: slow, delay: pod/app, latency: 20ms, at: 1s, for: 2s }]");
+    writeFileSync(`${reader.folder}/suite.yaml`, suite);
+    expect(await failure("lenj experiment suite suite.yaml")).toContain("--in-place");
+    expect(await reader.type("lenj experiment suite suite.yaml --in-place")).toMatch(/^- +slow .*PASSED$/m);
+  });
+
   it.each([
     ["api-error serviceaccount/default", "api-error fault on a service account needs Lenj's"],
     ["throttle scheduler-1", "The throttle fault needs Lenj's"],

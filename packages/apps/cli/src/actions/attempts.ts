@@ -19,16 +19,24 @@ export interface Attempts {
   readonly signal: AbortSignal;
 }
 
-/** In-process, each attempt has a cluster of its own. Throws Error if the attempts could affect the lab in `state`. */
+interface AttemptsOptions extends Pick<LoadedExperiment, "experiment"> {
+  /** Without a fork: on the lab itself, or on an in-process cluster for each attempt. */
+  readonly isInPlace: boolean;
+  /** A sentence for the user of a lab that has no fork. */
+  readonly alternative?: string;
+}
+
+/** Throws Error if attempts on a fork could affect the lab in `state`. */
 export async function withAttempts<T>(
-  { experiment, isInProcess }: Pick<LoadedExperiment, "experiment"> & { readonly isInProcess: boolean },
+  { experiment, isInPlace, alternative = "" }: AttemptsOptions,
   state: string,
   work: (attempts: Attempts) => Promise<T>,
 ): Promise<T> {
-  if (isInProcess) return await interruptibly((signal) => work({ prepare: async () => state, signal }));
+  if (isInPlace) return await interruptibly((signal) => work({ prepare: async () => state, signal }));
   const lab = readOwnLab(state);
   const obstacle = findForkObstacle(lab) ?? (await findPortObstacle(lab, loopbackPortsOf(experiment)));
-  if (obstacle !== undefined) throw new Error(`Cannot run the attempts on a fork of the lab in ${lab.paths.state}: ${obstacle}.`);
+  if (obstacle !== undefined)
+    throw new Error(`Cannot run the attempts on a fork of the lab in ${lab.paths.state}: ${obstacle}. ${alternative}`.trim());
   return await interruptibly((signal) => onFork(lab, signal, work));
 }
 

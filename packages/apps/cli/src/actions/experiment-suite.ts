@@ -21,6 +21,7 @@ export interface SuiteOptions {
   readonly repeat?: number;
   readonly report?: readonly string[];
   readonly output?: string;
+  readonly inPlace?: boolean;
 }
 
 type Case = LoadedSuite["cases"][number];
@@ -50,20 +51,25 @@ export async function runSuite(name: string, options: SuiteOptions): Promise<num
   writeTables(report);
   const index = join(output, "index.html");
   try {
-    await withAttempts({ experiment: (cases[0] as Case).loaded.experiment, isInProcess: false }, options.state, async (attempts) => {
-      mkdirSync(output, { recursive: true });
-      for (const one of queue) {
-        say(`Run ${runs.length + 1} of ${queue.length}`);
-        const run = await runCase(one, join(output, String(runs.length + 1)), attempts);
-        // Every other run would meet the same mistake.
-        if (run.result === "ERROR" && runs.length === 0) throw new Error(run.findings.join());
-        runs.push(run);
-        writeTables([...report, index]);
-        say(`Run ${runs.length}: ${rowsOf([run])[0]?.cells.join(" | ")}`);
-        if (run.figures === undefined && run.result === "INCONCLUSIVE" && runs.length === 1)
-          return say("The suite ends, because its first run tested nothing.");
-      }
-    });
+    const { experiment } = (cases[0] as Case).loaded;
+    await withAttempts(
+      { experiment, isInPlace: options.inPlace === true, alternative: "Or run the suite on this lab, with --in-place." },
+      options.state,
+      async (attempts) => {
+        mkdirSync(output, { recursive: true });
+        for (const one of queue) {
+          say(`Run ${runs.length + 1} of ${queue.length}`);
+          const run = await runCase(one, join(output, String(runs.length + 1)), attempts);
+          // Every other run would meet the same mistake.
+          if (run.result === "ERROR" && runs.length === 0) throw new Error(run.findings.join());
+          runs.push(run);
+          writeTables([...report, index]);
+          say(`Run ${runs.length}: ${rowsOf([run])[0]?.cells.join(" | ")}`);
+          if (run.figures === undefined && run.result === "INCONCLUSIVE" && runs.length === 1)
+            return say("The suite ends, because its first run tested nothing.");
+        }
+      },
+    );
   } finally {
     if (runs.length > 0) say(`\nWrote ${index}\n\n${formatSuiteText(outcome, (path) => path).trimEnd()}`);
   }

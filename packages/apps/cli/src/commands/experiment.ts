@@ -77,6 +77,10 @@ function addSuite(experiment: Command, context: ProgramContext): void {
     .option("--set <name=value>", "replace a variable, or keep one value of the matrix. Repeatable", collect)
     .option("--fault <name>", "run only this fault. Repeatable", collect)
     .option("--repeat <number>", "runs of each setting and fault (default: the file's, or 1)", parseCount)
+    .option(
+      "--in-place",
+      "run on the lab itself, without a snapshot, as upstream and Compose labs must. Each run starts from what the last one left",
+    )
     .option("--output <directory>", "for the table and each run's report (default: NAME.runs in the working directory)")
     .option("--report <file>", reportHelp, collect)
     .action(async (file: string, options: Omit<SuiteOptions, "state">) => {
