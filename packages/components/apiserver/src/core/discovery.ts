@@ -153,7 +153,7 @@ function legacySubresource(declaration: ResourceDeclaration, subresource: Subres
 
 const customVerbs: readonly Verb[] = ["delete", "deletecollection", "get", "list", "patch", "create", "update", "watch"];
 export const verbsOf = ({ definition, verbs }: ResourceDeclaration): readonly Verb[] =>
-  definition === undefined ? sorted(verbs) : customVerbs;
+  definition === undefined ? sorted(verbs) : customVerbs.filter((verb) => verbs.includes(verb));
 
 function sorted(verbs: readonly Verb[]): Verb[] {
   return [...verbs].sort();

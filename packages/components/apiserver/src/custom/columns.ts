@@ -70,7 +70,7 @@ function cellOf(type: ColumnDefinition["type"], value: unknown, nowMs: number): 
     case "string":
       return textOf(value);
     case "integer":
-      return typeof value === "number" || typeof value === "bigint" ? Math.trunc(Number(value)) : null;
+      return typeof value === "bigint" ? value : typeof value === "number" ? Math.trunc(value) : null;
     case "number":
       return typeof value === "number" || typeof value === "bigint" ? Number(value) : null;
     case "boolean":

@@ -86,10 +86,11 @@ export class CustomResources {
       if (former === undefined) return;
       this.#served.delete(name);
       live.replace(memberOf(former), []);
-      live.setListed(memberOf(former), true);
+      live.setListing(memberOf(former), undefined);
       return;
     }
-    live.setListed(memberOf(definition), isTrue(definition, "Established"));
+    const listing = isTrue(definition, "Terminating") ? "terminating" : undefined;
+    live.setListing(memberOf(definition), isTrue(definition, "Established") ? listing : "hidden");
     if (former !== undefined && former.metadata?.uid === definition.metadata?.uid && isServedAlike(former, definition)) return;
     this.#served.set(name, definition);
     try {

@@ -40,9 +40,12 @@ it("stays Terminating for a moment while another finalizer holds it, and refuses
   await define({}, ["example.com/hold"]);
   await send("DELETE", definition);
   await expectCondition({ type: "Terminating", status: "True" });
+  const verbs = async () => (await send("GET", "/apis/example.com/v1")).document["resources"][0]["verbs"];
+  expect(await verbs()).toEqual(["delete", "deletecollection", "get", "list", "watch"]);
   expect(await send("apply", `${widgets}/a?fieldManager=m`, widget)).toMatchObject({ code: 403, reviews: [] });
   server.test.clock.advance(2_000);
   await expectCondition({ type: "Terminating", status: "False" });
+  expect(await verbs()).toContain("create");
 });
 
 it("gets its APIService back after that was deleted", async () => {
@@ -81,6 +84,13 @@ it("prints the cells of a table as Go does", async () => {
   await send("POST", widgets, { ...widget, ...values });
   const { document } = await server.front.request("GET", widgets, { headers: { accept: "application/json;as=Table;g=meta.k8s.io;v=v1" } });
   expect(document["rows"][0]["cells"]).toEqual(["a", "<no value>", "1.2345675e+06", '{"a":2,"z":1}', "<unknown>", "<unknown>"]);
+});
+
+it("prints a long integer exactly", async () => {
+  await define({ versions: [{ ...version, additionalPrinterColumns: [{ name: "n", type: "integer", jsonPath: ".n" }] }] });
+  await send("POST", widgets, `${JSON.stringify(widget).slice(0, -1)},"n":9007199254740993}`);
+  const { bytes } = await server.front.request("GET", widgets, { headers: { accept: "application/json;as=Table;g=meta.k8s.io;v=v1" } });
+  expect(String(bytes)).toContain('"cells":["a",9007199254740993]');
 });
 
 it("drops the owners in a removed version when it is scaled", async () => {

@@ -11,7 +11,7 @@ import type { ResourceExtension } from "../handlers/extension.js";
 import type { TimeSlicer } from "../request/time-slicer.js";
 import { ObjectStore } from "./object-store.js";
 import { PastEvents } from "./past-events.js";
-import { type ServedResource, ServedResources } from "./served-resources.js";
+import { type Listing, type ServedResource, ServedResources } from "./served-resources.js";
 import type { FedResource, StoreFeed } from "./store-feed.js";
 import { builtinVersions, formOver, type VersionSource } from "./version-form.js";
 import { VersionView } from "./version-view.js";
@@ -45,7 +45,7 @@ export class LiveResources {
   #extensions: ReadonlyMap<string, ResourceExtension> = new Map();
   /** Undefined after a change, until somebody asks: a server with a thousand definitions begins with as many changes. */
   #current: ServedResources | undefined;
-  readonly #unlisted = new Set<string>();
+  readonly #listings = new Map<string, Listing>();
   readonly #observers = new Set<() => void>();
 
   constructor(options: LiveResourcesOptions) {
@@ -99,10 +99,11 @@ export class LiveResources {
     if (former !== undefined) this.#end(former);
   }
 
-  /** Whether discovery and OpenAPI show what is served under `name`. */
-  setListed(name: string, isListed: boolean): void {
-    if (this.#unlisted.has(name) !== isListed) return;
-    if (!this.#unlisted.delete(name)) this.#unlisted.add(name);
+  /** How discovery and OpenAPI show what is served under `name`. Undefined: as it is. */
+  setListing(name: string, listing: Listing | undefined): void {
+    if (this.#listings.get(name) === listing) return;
+    if (listing === undefined) this.#listings.delete(name);
+    else this.#listings.set(name, listing);
     this.#publish();
   }
 
@@ -192,7 +193,7 @@ export class LiveResources {
   #snapshot(): ServedResources {
     const names = [...this.#members.keys()].sort();
     const all = names.flatMap((name) =>
-      this.servedUnder(name).map((resource) => (this.#unlisted.has(name) ? { ...resource, isUnlisted: true } : resource)),
+      this.servedUnder(name).map((resource) => (this.#listings.has(name) ? { ...resource, listing: this.#listings.get(name) } : resource)),
     );
     return new ServedResources(
       all.map((resource) => {

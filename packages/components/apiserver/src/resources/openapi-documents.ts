@@ -33,7 +33,7 @@ export function createOpenAPISource(settings: OpenAPISettings): OpenAPISource {
     source ??= new OpenAPIDocuments({ ...settings, descriptions: await settings.loadDescriptions(), resources: [] });
     const resources = settings.resources();
     if (resources === shown) return source;
-    const declarations = resources.all.flatMap(({ declaration, isUnlisted }) => (isUnlisted ? [] : declaration));
+    const declarations = resources.all.flatMap(({ declaration, listing }) => (listing === "hidden" ? [] : declaration));
     await slicer.enqueue(source.prepare(declarations));
     source.replace(declarations);
     shown = resources;

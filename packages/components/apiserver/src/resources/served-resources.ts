@@ -9,6 +9,9 @@ import type { ObjectStore } from "./object-store.js";
 import type { Convert } from "./version-form.js";
 
 /** One resource in one version, with everything that a request to it needs. */
+/** Absent from discovery and OpenAPI, or in discovery without the verbs that write. */
+export type Listing = "hidden" | "terminating";
+
 export interface ServedResource {
   readonly declaration: ResourceDeclaration;
   /** Bodies of this resource and its subresources to objects and back. */
@@ -16,8 +19,7 @@ export interface ServedResource {
   /** Its objects in this version's form; undefined for kinds that are answered and not kept. */
   readonly store: ObjectStore | undefined;
   readonly extension: ResourceExtension | undefined;
-  /** Served, but not yet in discovery and OpenAPI. */
-  readonly isUnlisted?: boolean;
+  readonly listing?: Listing | undefined;
   /** Between the versions of this resource; a promise only where a webhook converts. */
   readonly convert: Convert;
 }
@@ -41,7 +43,7 @@ export class ServedResources {
 
   constructor(all: readonly ServedResource[]) {
     this.all = all;
-    this.groups = groupDeclarations(all.flatMap(({ declaration, isUnlisted }) => (isUnlisted ? [] : declaration)));
+    this.groups = groupDeclarations(all.flatMap(discovered));
     this.#byGroup = new Map(this.groups.map((group) => [group.name, group]));
     for (const resource of all) {
       const { gvk, plural } = resource.declaration;
@@ -73,6 +75,11 @@ export class ServedResources {
   group(name: string): DiscoveryGroup | undefined {
     return this.#byGroup.get(name);
   }
+}
+
+function discovered({ declaration, listing }: ServedResource): ResourceDeclaration[] {
+  if (listing === undefined) return [declaration];
+  return listing === "hidden" ? [] : [{ ...declaration, verbs: ["delete", "deletecollection", "get", "list", "watch"] }];
 }
 
 function setFirst<T>(map: Map<string, T>, key: string, value: T): void {

@@ -11,7 +11,7 @@ export interface ColumnDefinition {
   readonly priority: number;
 }
 
-export type TableCell = string | number | boolean | null;
+export type TableCell = string | number | bigint | boolean | null;
 
 export interface RowCondition {
   readonly type: string;

@@ -33,7 +33,12 @@ export function findParams(
   const found = find();
   if (found.length === 0 && paramRef.parameterNotFoundAction !== "Allow")
     throw new Error("no params found for policy binding with `Deny` parameterNotFoundAction");
-  return found.map((object) => ({ apiVersion, kind, ...object }));
+  // Upstream reads the kinds of client-go from informers that drop managedFields.
+  const isTrimmed = served.declaration.definition === undefined && !/^api(extensions|registration)\.k8s\.io$/.test(group);
+  return found.map((object) => {
+    const { managedFields: _, ...trimmed } = object.metadata ?? {};
+    return { apiVersion, kind, ...object, ...(isTrimmed && { metadata: trimmed }) };
+  });
 
   function find(): readonly KubeObject[] {
     const cache = store.cache;

@@ -92,7 +92,10 @@ describe("ValidatingAdmissionPolicies", () => {
     await policy(
       {
         paramKind: { apiVersion: "v1", kind: "ConfigMap" },
-        validations: [{ expression: "size(object.data) <= int(params.data.max)", reason: "Forbidden" }],
+        validations: [
+          { expression: "size(object.data) <= int(params.data.max)", reason: "Forbidden" },
+          { expression: "!has(params.metadata.managedFields)" },
+        ],
       },
       { paramRef },
     );

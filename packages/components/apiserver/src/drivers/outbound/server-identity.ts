@@ -27,9 +27,13 @@ export function checkAlternativeNames(host: string, certificate: PeerCertificate
 /** In the words that people search for. */
 export function describeConnectionError(error: Error): string {
   // A name with several addresses fails once for each.
-  const { code = "", message, syscall, address = "", port } = error instanceof AggregateError ? error.errors[0] : error;
+  const { code = "", message, syscall, address = "", port, hostname } = error instanceof AggregateError ? error.errors[0] : error;
   if (unknownAuthorities.has(code)) return `${prefix} certificate signed by unknown authority`;
   if (code === "CERT_HAS_EXPIRED" || code === "CERT_NOT_YET_VALID") return `${prefix} certificate has expired or is not yet valid`;
+  // If a write meets the failure, Node.js gives OpenSSL's reason only as text.
+  if (/wrong version number|packet length too long/.test(message)) return "http: server gave HTTP response to HTTPS client";
+  if (code === "ENOTFOUND") return `dial tcp: lookup ${hostname}: no such host`;
+  if (code === "ECONNRESET") return syscall === undefined ? "EOF" : `${syscall}: connection reset by peer`;
   if (syscall !== "connect") return message;
   return `dial tcp ${isIP(address) === 6 ? `[${address}]` : address}:${port}: connect: ${dialFailures[code] ?? message}`;
 }

@@ -109,6 +109,16 @@ describe("WebhookClient", () => {
     );
   });
 
+  it("says that a server speaks plain HTTP", async () => {
+    const plain = createPlainServer().listen(0, "127.0.0.1");
+    await once(plain, "listening");
+    const { port } = plain.address() as AddressInfo;
+    const service = { namespace: "default", name: "hook" };
+    for (const target of [{ url: `https://127.0.0.1:${port}` }, { service, endpoint: { host: "127.0.0.1", port } }])
+      await expect(client.call(target, {}, { timeoutMs: 10_000 })).rejects.toThrow("http: server gave HTTP response to HTTPS client");
+    plain.close();
+  });
+
   it("knows a server by its alternative names alone", async () => {
     const target = { service: { namespace: "default", name: "hook" }, endpoint: { host: "127.0.0.1", port: Number(new URL(url).port) } };
     await expect(client.call({ ...target, caBundle }, {}, { timeoutMs: 10_000 })).rejects.toThrow(

@@ -259,6 +259,8 @@ async function execSync(runtime: Runtime, request: ExecSyncRequest): Promise<Exe
   try {
     await program.started;
     const waitStatus = await program.exited;
+    // As in containerd, the timeout is the command's alone. What it left in the background can hold its output for longer.
+    clearTimeout(timer);
     await program.closed;
     if (timedOut) throw timeoutError();
     const [stdout, stderr] = output.map((one) => one.bytes());

@@ -18,6 +18,12 @@ export function describeProcesses(node: () => ContractNode): void {
       await expect(node().exec(id, ["sleep", "1000"], 1n)).rejects.toMatchObject({ code: code.deadlineExceeded });
     });
 
+    it("waits beyond the timeout for the output of what a command leaves in the background", async () => {
+      const id = await node().start(await node().run(), ["sleep", "1000"]);
+      const { exitCode, stdout } = await node().exec(id, ["sh", "-c", "(sleep 4; echo late) & exit 0"], 3n);
+      expect([exitCode, String(stdout)]).toEqual([0, "late\n"]);
+    });
+
     it("says that there is no such program", async () => {
       const id = await node().start(await node().run(), ["sleep", "1000"]);
       await expect(node().exec(id, ["nonsense"])).rejects.toMatchObject({

@@ -8,6 +8,7 @@
 // Source: k8s.io/apiextensions-apiserver pkg/apiserver/schema/{pruning,defaulting,objectmeta}, customresource_handler.go.
 import { floatTextOf, succeeds, withFloatsOf } from "@lenj/base";
 import { formatBadValue } from "../../field/field-error.js";
+import { formatGoValue } from "../../meta/go-value.js";
 import { isJSONObject } from "../../meta/json.js";
 import { type Decoded, type DecodeOptions, decodeDeclared } from "../decode.js";
 import { isSchemaError, SchemaError } from "../errors.js";
@@ -40,7 +41,7 @@ export function decodeCustom(form: CustomForm, value: unknown, options: DecodeOp
 
 /** How upstream's accessors word a value of another type. */
 export function accessorError(path: string, value: unknown, expected: string, kind: string = goKind(value)): string {
-  return `.${path} accessor error: ${typeof value === "string" ? value : formatBadValue(value)} is of the type ${kind}, expected ${expected}`;
+  return `.${path} accessor error: ${formatGoValue(value)} is of the type ${kind}, expected ${expected}`;
 }
 
 function goKind(value: unknown): string {

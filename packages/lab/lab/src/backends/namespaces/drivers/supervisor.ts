@@ -5,7 +5,7 @@
 // L1. A node's processes run only while its sandbox is on.
 // L2. State that outlives the supervisor is under the state directory; nothing else needs to be known to start again.
 
-import { mkdirSync } from "node:fs";
+import { chmodSync, mkdirSync } from "node:fs";
 import { defined, messageOf } from "@lenj/base";
 import { sizeOf } from "@lenj/node-autoscaler/groups";
 import type { EventLog } from "../../../events/drivers/event-log.js";
@@ -96,7 +96,10 @@ export class Supervisor extends LabSupervisor {
   async buildWorld(): Promise<void> {
     // A private /run: the namespaces named in /run/netns are this lab's alone and go with it.
     await run("mount", ["-t", "tmpfs", "-o", "mode=755", "tmpfs", "/run"]);
-    for (const directory of ["/run/netns", volumeDirectory, `${this.paths.hosts}/volumes`]) mkdirSync(directory, { recursive: true });
+    for (const directory of ["/run/netns", volumeDirectory, this.paths.hosts]) mkdirSync(directory, { recursive: true });
+    // Below a set-group-ID directory, containers and volumes would inherit that bit and its group.
+    chmodSync(this.paths.hosts, 0o700);
+    mkdirSync(`${this.paths.hosts}/volumes`, { recursive: true });
     await mountResolvConf(this);
     recordHierarchies(this.paths.hosts, this.#cgroups);
     discardSingleOwnerImages(this.paths.hosts);
