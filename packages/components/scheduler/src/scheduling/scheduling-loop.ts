@@ -7,7 +7,7 @@ import { abortable, type Clock, delay, type Logger, messageOf, type Random, Task
 import { type ApiClient, type InformerFactory, objectName } from "@lenj/client";
 import type { Emulation } from "@lenj/component-base/emulation";
 import type { corev1 } from "@lenj/proto/k8s";
-import type { ClusterEvent, EventSubject, PreemptionPlan, Preparation, Rejection, Release } from "@lenj/scheduler-framework";
+import type { Change, ClusterEvent, PreemptionPlan, Preparation, Rejection, Release } from "@lenj/scheduler-framework";
 import {
   chooseNode,
   choosePreemption,
@@ -82,15 +82,23 @@ export class SchedulingLoop {
   constructor(readonly options: SchedulingLoopOptions) {
     const { clock, informers, metrics, profiles, initialBackoffMs, maxBackoffMs } = options;
     const names = profiles.map(({ schedulerName }) => schedulerName);
-    const plugins = profiles.flatMap((profile) => profile.plugins);
     const onIncoming: SchedulingQueueOptions["onIncoming"] = (place, cause) => this.#metrics.onIncoming(place, cause);
     const isGated = (pod: corev1.Pod): boolean =>
       this.#profileOf(pod).plugins.some((plugin) => plugin.preEnqueue?.(pod, this.#cache.devices) !== undefined);
-    this.#queue = new SchedulingQueue({ clock, plugins, isGated, initialBackoffMs, maxBackoffMs, unschedulableMaxMs, onIncoming });
+    this.#queue = new SchedulingQueue({
+      clock,
+      pluginsOf: (pod) => this.#profileOf(pod).plugins,
+      view: () => this.#cache.snapshot(),
+      isGated,
+      initialBackoffMs,
+      maxBackoffMs,
+      unschedulableMaxMs,
+      onIncoming,
+    });
     this.#cache = new ClusterCache(informers, new Set(names), {
       onUnassignedPod: (key, pod) => this.#touch(() => this.#queue.put(key, pod)),
       onPodGone: (key) => this.#touch(() => this.#queue.remove(key)),
-      onEvent: (event, subject) => this.#touch(() => this.#onEvent(event, subject)),
+      onEvent: (event, change) => this.#touch(() => this.#onEvent(event, change)),
     });
     this.journal = new AttemptJournal(clock);
     this.#extenders = new Extenders(options.extenders ?? [], options.logger);
@@ -116,7 +124,7 @@ export class SchedulingLoop {
     await this.#cache.whenSynced(signal);
     this.#bindings.run("claims", async (stop) => {
       await this.#cache.devices.whenSynced(stop);
-      this.#touch(() => this.#onEvent("ResourceClaim"));
+      this.#touch(() => this.#queue.checkGates());
     });
     const { clock } = this.options;
     let busySinceMs = clock.monotonicMs();
@@ -258,7 +266,7 @@ export class SchedulingLoop {
     } else {
       if (this.#cache.pod(key)?.metadata?.uid === pod.metadata?.uid) this.#queue.requeueFailed(key);
       // The room that it had taken may do for others.
-      this.#onEvent("PodDelete", { pod });
+      this.#onEvent("PodDelete", { before: pod });
     }
     this.#wake?.();
   }
@@ -319,9 +327,10 @@ export class SchedulingLoop {
     if (deletion) this.#bindings.run("delete claim", (stop) => deleteClaim(client, deletion, stop).catch(warn));
   }
 
-  #onEvent(event: ClusterEvent, subject: EventSubject = {}): void {
-    if (event === "PodDelete" && subject.pod !== undefined) this.#preemptor.onPodGone(subject.pod);
-    this.#queue.onEvent(event, subject);
+  #onEvent(event: ClusterEvent, change: Change): void {
+    // The hints hear of a victim's deletion first: they decide whether the end of the preemption wakes the pod.
+    this.#queue.onEvent(event, change);
+    if (event === "PodDelete") this.#preemptor.onPodGone(change.before as corev1.Pod);
   }
 
   #touch(change: () => void): void {

@@ -45,7 +45,7 @@ export async function start(
       status: { allocatable: { cpu: "1", memory: "1Gi", pods: "10", "example.com/snow": "1" } },
     } as corev1.Node);
   const chosen: string[] = [];
-  const witness: Plugin = { name: "Witness", weight: 0, wakesOn: [], prepare: (_pod, { name }) => void chosen.push(name) };
+  const witness: Plugin = { name: "Witness", weight: 0, wakesOn: {}, prepare: (_pod, { name }) => void chosen.push(name) };
   const link = new FaultyClient(client, { clock });
   const loop = new SchedulingLoop({
     client: link,

@@ -2,12 +2,14 @@
 //
 // C1. An assumed pod counts on its node until the watch shows it bound, or the binding failed.
 // C2. Room made for a pod is kept for it from the moment it was nominated, also before the api-server says so.
+
+import { semanticEqual } from "@lenj/apimachinery";
 import { type GroupVersionResource, type Informer, type InformerFactory, objectName, resources } from "@lenj/client";
 import { isPodFinished } from "@lenj/client/object-state";
 import type { corev1, policyv1 } from "@lenj/proto/k8s";
-import type { ClusterEvent, EventSubject } from "../core/framework.js";
+import { nodeEvents, podEvents, type RaiseEvent } from "../core/cluster-events.js";
 import { type NodeSnapshot, type PlacedPod, placePod } from "../core/node-snapshot.js";
-import { podRequests } from "../core/pod-resources.js";
+import { priorityOf } from "../core/preemption.js";
 import { ownerSelectorOf, spreadOwners } from "../core/spread-owners.js";
 import { hasCapacity } from "./capacity.js";
 import { DeviceCache } from "./device-cache.js";
@@ -18,7 +20,7 @@ import { VolumeCache } from "./volume-cache.js";
 export interface ClusterCacheHandlers {
   onUnassignedPod(key: string, pod: corev1.Pod): void;
   onPodGone(key: string): void;
-  onEvent(event: ClusterEvent, subject?: EventSubject): void;
+  readonly onEvent: RaiseEvent;
 }
 
 export class ClusterCache {
@@ -44,14 +46,14 @@ export class ClusterCache {
     this.#services = informers.informer<corev1.Service>(resources.services);
     this.#budgets = informers.informer<policyv1.PodDisruptionBudget>(resources.podDisruptionBudgets);
     this.#owners = new Map(Object.values(spreadOwners).map((resource) => [resource, informers.informer(resource)]));
-    this.volumes = new VolumeCache(informers, () => handlers.onEvent("Volume"));
-    this.devices = new DeviceCache(informers, () => handlers.onEvent("ResourceClaim"));
+    this.volumes = new VolumeCache(informers, handlers.onEvent);
+    this.devices = new DeviceCache(informers, handlers.onEvent);
     this.#nodes.addHandler({
       onAdd: (node) => this.#onNode(undefined, node),
       onUpdate: (before, node) => this.#onNode(before, node),
       onDelete: (node) => {
         this.#table.removeNode(node.metadata?.name ?? "");
-        handlers.onEvent("NodeDelete");
+        handlers.onEvent("NodeDelete", { before: node });
       },
     });
     this.#pods.addHandler({
@@ -79,7 +81,10 @@ export class ClusterCache {
   }
 
   nominate(pod: corev1.Pod, node: string): void {
-    this.#nominated.put(objectName(pod), node, placePod(pod));
+    const key = objectName(pod);
+    const former = this.#nominated.nodeOf(key);
+    this.#nominated.put(key, node, placePod(pod));
+    if (former !== undefined && former !== node) this.#onCapacityFreed(pod, former, priorityOf(pod));
   }
 
   nominatedNode(key: string): string | undefined {
@@ -93,7 +98,7 @@ export class ClusterCache {
   /** Pods that wait for a node, less important than `priority`: their room may go to another. */
   dropNominations(node: string, priority: number): corev1.Pod[] {
     const dropped = this.#nominated.on(node).flatMap(({ pod }) => ((pod.spec?.priority ?? 0) < priority ? [pod] : []));
-    for (const pod of dropped) this.#nominated.remove(objectName(pod));
+    for (const pod of dropped) this.clearNomination(pod);
     return dropped;
   }
 
@@ -116,7 +121,7 @@ export class ClusterCache {
   assume(placed: PlacedPod, node: string): void {
     const key = objectName(placed.pod);
     this.#table.place(key, node, placed.pod, placed);
-    this.#dropNomination(key, placed.pod, node);
+    this.#nominated.remove(key);
   }
 
   forget(pod: corev1.Pod): void {
@@ -142,10 +147,11 @@ export class ClusterCache {
   }
 
   #onNode(before: corev1.Node | undefined, node: corev1.Node): void {
-    const events = nodeEvents(before, node);
-    if (events.length === 0) return;
-    this.#table.putNode(node);
-    for (const event of events) this.handlers.onEvent(event, { node });
+    const events = before === undefined ? (["NodeAdd"] as const) : nodeEvents(before, node);
+    const isNews =
+      events.some((event) => event !== "Other") || !semanticEqual([before?.spec, before?.status?.images], [node.spec, node.status?.images]);
+    if (isNews) this.#table.putNode(node);
+    for (const event of events) this.handlers.onEvent(event, { before, after: node });
   }
 
   #onPod(before: corev1.Pod | undefined, pod: corev1.Pod): void {
@@ -155,16 +161,23 @@ export class ClusterCache {
       this.#onPodDeleted(pod);
       return;
     }
+    if (before !== undefined && before.metadata?.uid !== pod.metadata?.uid) {
+      this.#onPodDeleted(before);
+      this.#onPod(undefined, pod);
+      return;
+    }
     const nominated = pod.status?.nominatedNodeName;
-    if (nodeName || pod.metadata?.deletionTimestamp !== undefined) this.#dropNomination(key, pod, nodeName);
+    // As upstream, it is no event when a pod goes to another node than the one that was kept for it.
+    if (nodeName) this.#nominated.remove(key);
+    else if (pod.metadata?.deletionTimestamp !== undefined) this.#dropNomination(key, pod);
     // An assumed pod counts on its node already.
     else if (nominated && this.#table.placedNode(key) === undefined) this.nominate(pod, nominated);
     else if (before?.status?.nominatedNodeName) this.#dropNomination(key, pod);
     if (nodeName) {
       this.handlers.onPodGone(key);
       this.#table.place(key, nodeName, pod);
-      if (!before?.spec?.nodeName || !sameLabels(before, pod)) this.handlers.onEvent("PodLabel", { pod });
-      if (before?.spec?.nodeName && hasShrunk(before, pod)) this.#onCapacityFreed(pod, nodeName);
+      if (!before?.spec?.nodeName) this.handlers.onEvent("AssignedPodAdd", { after: pod });
+      else for (const event of podEvents(before, pod)) this.handlers.onEvent(event, { before, after: pod });
       return;
     }
     if (!this.schedulerNames.has(pod.spec?.schedulerName ?? "default-scheduler")) {
@@ -173,10 +186,7 @@ export class ClusterCache {
     }
     // A terminating pod stays where it is in the queue.
     if (before !== undefined && pod.metadata?.deletionTimestamp !== undefined) return;
-    // Our own condition on the pod is no news about it.
-    const hasNewClaims = before?.status?.resourceClaimStatuses?.length !== pod.status?.resourceClaimStatuses?.length;
-    if (before === undefined || before.metadata?.generation !== pod.metadata?.generation || hasNewClaims || !sameLabels(before, pod))
-      this.handlers.onUnassignedPod(key, pod);
+    if (before === undefined || hasNews(before, pod)) this.handlers.onUnassignedPod(key, pod);
   }
 
   #onPodDeleted(pod: corev1.Pod): void {
@@ -187,36 +197,22 @@ export class ClusterCache {
     if (this.#table.remove(key)) this.#onCapacityFreed(pod, node);
   }
 
-  /** Others may have it, unless the pod is on that node now. */
-  #dropNomination(key: string, pod: corev1.Pod, place?: string): void {
+  #dropNomination(key: string, pod: corev1.Pod): void {
     const node = this.#nominated.remove(key);
-    if (node !== undefined && node !== place) this.#onCapacityFreed(pod, node);
+    if (node !== undefined) this.#onCapacityFreed(pod, node, priorityOf(pod));
   }
 
-  #onCapacityFreed(pod: corev1.Pod, name = ""): void {
+  #onCapacityFreed(pod: corev1.Pod, name = "", priorityMax?: number): void {
     const hasRoomFor = (other: corev1.Pod): boolean => {
       const node = this.#table.node(name);
       return node !== undefined && hasCapacity(node, this.#nominated.on(name), other);
     };
-    this.handlers.onEvent("PodDelete", { pod, hasRoomFor });
+    this.handlers.onEvent("PodDelete", { before: pod, hasRoomFor, priorityMax });
   }
 }
 
-function hasShrunk(before: corev1.Pod, pod: corev1.Pod): boolean {
-  const [old, now] = [podRequests(before).actual, podRequests(pod).actual];
-  return now.milliCPU < old.milliCPU || now.memoryBytes < old.memoryBytes;
-}
-
-const sameLabels = (a: corev1.Pod, b: corev1.Pod): boolean => JSON.stringify(a.metadata?.labels) === JSON.stringify(b.metadata?.labels);
-
-/** What a node's change means for waiting pods; a heartbeat means nothing. */
-export function nodeEvents(before: corev1.Node | undefined, node: corev1.Node): ClusterEvent[] {
-  if (before === undefined) return ["NodeAdd"];
-  const differs = (read: (node: corev1.Node) => unknown): boolean => JSON.stringify(read(before)) !== JSON.stringify(read(node));
-  return [
-    ...(differs((candidate) => candidate.spec) ? (["NodeTaint"] as const) : []),
-    ...(differs((candidate) => candidate.metadata?.labels) ? (["NodeLabel"] as const) : []),
-    ...(differs((candidate) => candidate.status?.declaredFeatures) ? (["NodeFeatures"] as const) : []),
-    ...(differs((candidate) => [candidate.status?.allocatable, candidate.status?.images]) ? (["NodeAllocatable"] as const) : []),
-  ];
-}
+/** Our own condition on a waiting pod is no news about it. */
+const hasNews = (before: corev1.Pod, pod: corev1.Pod): boolean =>
+  before.metadata?.generation !== pod.metadata?.generation ||
+  !semanticEqual(before.metadata?.annotations, pod.metadata?.annotations) ||
+  !podEvents(before, pod).includes("Other");

@@ -5,9 +5,11 @@
 // DC2. Before all claims are known, none is: a device could seem free that is not.
 import type { Informer, InformerFactory } from "@lenj/client";
 import type { resourcev1 } from "@lenj/proto/k8s";
+import type { RaiseEvent } from "../core/cluster-events.js";
 import type { DeviceUse, DeviceView } from "../core/node-snapshot.js";
 import { classOfResource, extendedClaimAnnotation } from "../plugins/dynamic-resources/extended-resources.js";
 import { usesOf } from "../plugins/dynamic-resources/inventory.js";
+import { onChange } from "./on-change.js";
 
 const group = { group: "resource.k8s.io", version: "v1" };
 
@@ -25,7 +27,7 @@ export class DeviceCache implements DeviceView {
   #uses: readonly DeviceUse[] | undefined;
   #inUse: ReadonlySet<string> = new Set();
 
-  constructor(informers: InformerFactory, onChange: () => void) {
+  constructor(informers: InformerFactory, raise: RaiseEvent) {
     this.#claims = informers.informer<resourcev1.ResourceClaim>({ ...group, resource: "resourceclaims" });
     this.#classes = informers.informer<resourcev1.DeviceClass>({ ...group, resource: "deviceclasses" });
     this.#slices = informers.informer<resourcev1.ResourceSlice>({ ...group, resource: "resourceslices" });
@@ -34,19 +36,26 @@ export class DeviceCache implements DeviceView {
       if (pod !== undefined) this.#extended.set(pod, claim);
       if (claim.status?.allocation !== undefined) for (const uid of [claim.metadata?.uid, pod]) this.#pending.delete(uid ?? "");
       this.#uses = undefined;
-      onChange();
     };
     const onClaimGone = (claim: resourcev1.ResourceClaim): void => {
       onClaim(claim);
       this.#extended.delete(podOfExtended(claim) ?? "");
     };
-    this.#claims.addHandler({ onAdd: onClaim, onUpdate: (_, claim) => onClaim(claim), onDelete: onClaimGone });
-    this.#slices.addHandler({ onAdd: onChange, onUpdate: onChange });
-    const onClass = (): void => {
-      this.#classByResource.clear();
-      onChange();
-    };
-    this.#classes.addHandler({ onAdd: onClass, onUpdate: onClass, onDelete: onClass });
+    this.#claims.addHandler({
+      ...onChange<resourcev1.ResourceClaim>((change) => {
+        onClaim(change.after);
+        raise("ResourceClaim", change);
+      }),
+      onDelete: onClaimGone,
+    });
+    this.#slices.addHandler(onChange((change) => raise("ResourceSlice", change)));
+    this.#classes.addHandler({
+      ...onChange<resourcev1.DeviceClass>((change) => {
+        this.#classByResource.clear();
+        raise("DeviceClass", change);
+      }),
+      onDelete: () => this.#classByResource.clear(),
+    });
   }
 
   whenSynced(signal: AbortSignal): Promise<void> {

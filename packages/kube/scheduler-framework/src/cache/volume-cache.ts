@@ -3,7 +3,9 @@
 // VC1. An assumed object stands for the version that it was made from, which is the precondition of its write.
 import { type Informer, type InformerFactory, objectName, resources } from "@lenj/client";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
+import type { RaiseEvent } from "../core/cluster-events.js";
 import type { VolumeView } from "../core/node-snapshot.js";
+import { onChange } from "./on-change.js";
 
 const BY_NODE = "attachedNode";
 
@@ -20,20 +22,24 @@ export class VolumeCache implements VolumeView {
   /** By name. Only claims have a namespace. */
   readonly #assumed = new Map<string, Assumed>();
 
-  constructor(informers: InformerFactory, onChange: () => void) {
+  constructor(informers: InformerFactory, raise: RaiseEvent) {
     this.#claims = informers.informer<corev1.PersistentVolumeClaim>(resources.persistentVolumeClaims);
     this.#volumes = informers.informer<corev1.PersistentVolume>(resources.persistentVolumes);
     this.#classes = informers.informer<storagev1.StorageClass>(resources.storageClasses);
     this.#nodes = informers.informer<storagev1.CSINode>({ group: "storage.k8s.io", version: "v1", resource: "csinodes" });
     this.#drivers = informers.informer<storagev1.CSIDriver>(resources.csiDrivers);
     this.#capacities = informers.informer<storagev1.CSIStorageCapacity>(resources.csiStorageCapacities);
-    for (const informer of [this.#claims, this.#volumes, this.#classes, this.#capacities, this.#nodes, this.#drivers])
-      informer.addHandler({ onAdd: onChange, onUpdate: onChange });
+    this.#claims.addHandler(onChange((change) => raise("PersistentVolumeClaim", change)));
+    this.#volumes.addHandler(onChange((change) => raise("PersistentVolume", change)));
+    this.#classes.addHandler(onChange((change) => raise("StorageClass", change)));
+    this.#capacities.addHandler(onChange((change) => raise("CSIStorageCapacity", change)));
+    this.#nodes.addHandler(onChange((change) => raise("CSINode", change)));
+    this.#drivers.addHandler(onChange((change) => raise("CSIDriver", change)));
     const forget = (object: Assumed): void => void this.#assumed.delete(objectName(object));
     for (const informer of [this.#claims, this.#volumes]) informer.addHandler({ onDelete: forget });
     this.#attachments = informers.informer<storagev1.VolumeAttachment>(resources.volumeAttachments);
     this.#attachments.addIndex(BY_NODE, ({ spec }) => [spec.nodeName]);
-    this.#attachments.addHandler({ onDelete: onChange });
+    this.#attachments.addHandler({ onDelete: (before) => raise("VolumeAttachmentDelete", { before }) });
   }
 
   get caches(): readonly Pick<Informer<corev1.PersistentVolume>, "whenSynced" | "hasSynced">[] {

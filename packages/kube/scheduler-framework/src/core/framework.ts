@@ -1,6 +1,7 @@
 // What a scheduler plugin is. Extension points and their meaning are kube-scheduler's.
 import type { GroupVersionResource, ObjectKey } from "@lenj/client";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
+import type { Hints } from "./cluster-events.js";
 import type { DeviceUse, DeviceView, NodeInfo, NodeSnapshot, PlacedPod, VolumeView } from "./node-snapshot.js";
 
 /** Why a node, or every node, is not feasible for a pod. `isResolvable`: preemption on the node could help. */
@@ -73,29 +74,6 @@ export interface Release {
   readonly deletion?: resourcev1.ResourceClaim;
 }
 
-/** Changes in the cluster that may make a rejected pod schedulable. */
-export type ClusterEvent =
-  | "NodeAdd"
-  | "NodeAllocatable"
-  | "NodeDelete"
-  | "NodeFeatures"
-  | "NodeLabel"
-  | "NodeTaint"
-  | "PodDelete"
-  | "PodLabel"
-  | "PodUpdate"
-  | "ResourceClaim"
-  | "Volume"
-  | "Other";
-
-/** What an event is about: the node as it is now, or the pod that came, changed or went. */
-export interface EventSubject {
-  readonly node?: corev1.Node;
-  readonly pod?: corev1.Pod;
-  /** Set when capacity was freed on a node. Returns false if the pod still cannot fit there, counting nominated pods. */
-  hasRoomFor?(pod: corev1.Pod): boolean;
-}
-
 /** How raw scores are mapped to 0..100: unchanged, relative to the highest, or the reverse of that. */
 export type Normalization = "none" | "max" | "reversed" | ((scores: readonly number[]) => number[]);
 
@@ -104,10 +82,8 @@ export interface Plugin<State = unknown> {
   readonly weight: number;
   /** True if its result for a node depends only on the pod and that node, which allows caching. */
   readonly isLocal?: boolean;
-  /** The events that requeue a pod which this plugin rejected: upstream's EventsToRegister. */
-  readonly wakesOn: readonly ClusterEvent[];
-  /** The queueing hint: whether this event may make the pod schedulable. Default: always. */
-  isHelpedBy?(pod: corev1.Pod, event: ClusterEvent, subject: EventSubject): boolean;
+  /** The events that requeue a pod which this plugin rejected, each with its hint: upstream's EventsToRegister. */
+  readonly wakesOn: Hints;
   /** Returns a reason to keep the pod out of the active queue. */
   preEnqueue?(pod: corev1.Pod, devices?: DeviceView): string | undefined;
   /** Restricts filtering to these nodes. Undefined: all nodes. */

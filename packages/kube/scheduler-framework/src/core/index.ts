@@ -1,3 +1,4 @@
+export type { Change, ClusterEvent } from "./cluster-events.js";
 export { chooseNode, schedulePod } from "./cycle.js";
 export { type CycleReport, type PluginScores, reportCycle } from "./cycle-report.js";
 export { explainPlacement, type NodeVerdict } from "./explain.js";
@@ -6,8 +7,6 @@ export { type Filtered, filterNodes, prepareFilters, rejectionBesideNominated } 
 export { formatFitMessage, formatPreemptionMessage } from "./fit-message.js";
 export type {
   ClaimWrite,
-  ClusterEvent,
-  EventSubject,
   NewClaim,
   Plugin,
   PreemptionPlan,

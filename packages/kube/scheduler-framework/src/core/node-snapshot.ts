@@ -109,13 +109,16 @@ export interface VolumeView {
   capacities?(): readonly storagev1.CSIStorageCapacity[];
 }
 
-export function placePod(pod: corev1.Pod): PlacedPod {
-  const hostPorts = lastingContainers(pod).flatMap((container) =>
+export function hostPortsOf(pod: corev1.Pod): HostPort[] {
+  return lastingContainers(pod).flatMap((container) =>
     (container.ports ?? []).flatMap((port) =>
       port.hostPort ? [{ ip: port.hostIP || "0.0.0.0", protocol: port.protocol ?? "TCP", port: port.hostPort }] : [],
     ),
   );
-  return { pod, requests: podRequests(pod), hostPorts, family: familyOf(pod) };
+}
+
+export function placePod(pod: corev1.Pod): PlacedPod {
+  return { pod, requests: podRequests(pod), hostPorts: hostPortsOf(pod), family: familyOf(pod) };
 }
 
 const familiesByNodes = new WeakMap<readonly NodeInfo[], PodFamilies>();

@@ -21,6 +21,10 @@ export function amountOf(amounts: ResourceAmounts, resource: string): number {
   return resource === "ephemeral-storage" ? amounts.ephemeralBytes : (amounts.scalars.get(resource) ?? 0);
 }
 
+/** Those of which there is more than nothing. */
+export const resourceNames = (amounts: ResourceAmounts): string[] =>
+  ["cpu", "memory", "ephemeral-storage", ...amounts.scalars.keys()].filter((name) => amountOf(amounts, name) > 0);
+
 /** Scored as if they asked for this, containers that ask for nothing do not all pile up on one node. */
 const defaultMilliCPU = 100;
 const defaultMemoryBytes = 200 * 1024 * 1024;

@@ -1,6 +1,7 @@
 import { ManualClock } from "@lenj/base/testing";
 import type { corev1 } from "@lenj/proto/k8s";
 import { pod } from "../testing/cluster.js";
+import { always, isOwnChange } from "./cluster-events.js";
 import type { Plugin } from "./framework.js";
 import { SchedulingQueue } from "./scheduling-queue.js";
 
@@ -8,11 +9,11 @@ const plugins: readonly Plugin[] = [
   {
     name: "Gates",
     weight: 0,
-    wakesOn: ["PodUpdate"],
+    wakesOn: {},
     preEnqueue: ({ spec }) => ((spec?.schedulingGates ?? []).length > 0 ? "gated" : undefined),
   },
-  { name: "Fit", weight: 0, wakesOn: ["NodeAdd", "PodDelete"] },
-  { name: "Taints", weight: 0, wakesOn: ["NodeTaint"] },
+  { name: "Fit", weight: 0, wakesOn: { NodeAdd: always, PodDelete: always, PodScaleDown: isOwnChange } },
+  { name: "Taints", weight: 0, wakesOn: { NodeTaint: always } },
 ];
 
 function queueOf(): {
@@ -24,7 +25,8 @@ function queueOf(): {
   const clock = new ManualClock();
   const queue = new SchedulingQueue({
     clock,
-    plugins,
+    pluginsOf: () => plugins,
+    view: () => ({}),
     isGated: (about) => plugins.some((plugin) => plugin.preEnqueue?.(about) !== undefined),
     initialBackoffMs: 1_000,
     maxBackoffMs: 10_000,
@@ -66,11 +68,13 @@ describe("SchedulingQueue", () => {
   });
 
   it.each([
-    [["Fit"], "NodeTaint", { unschedulable: 1 }],
+    [["Fit"], "NodeLabel", { unschedulable: 1 }],
+    [["Fit"], "NodeTaint", { backoff: 1 }],
     [["Fit"], "NodeAdd", { backoff: 1 }],
-    [["Fit", "Taints"], "NodeTaint", { backoff: 1 }],
+    [["Taints", "Fit"], "NodeAdd", { backoff: 1 }],
     [["Taints"], "PodDelete", { unschedulable: 1 }],
-    [["Taints"], "Other", { backoff: 1 }],
+    [["Taints"], "Other", { unschedulable: 1 }],
+    [["http://extender"], "Other", { backoff: 1 }],
     [[], "NodeLabel", { backoff: 1 }],
   ] as const)("wakes a pod that %j rejected on %s: %j", (by, event, expected) => {
     const { queue, put, reject } = queueOf();
@@ -133,22 +137,29 @@ describe("SchedulingQueue", () => {
     expect(places(queue)).toEqual({ active: 1 });
   });
 
-  it("tries a pod again after five minutes though nothing happened", () => {
+  it.each([
+    [0, 330_000],
+    [10_000, 320_000],
+    [29_999, 300_001],
+  ])("flushes a pod that was rejected at %d ms after %d ms", (atMs, waitMs) => {
     const { queue, clock, put, reject } = queueOf();
+    clock.advance(atMs);
     put("p");
     reject("Fit");
-    expect(queue.nextDueInMs()).toBe(300_000);
-    clock.advance(299_999);
+    expect(queue.nextDueInMs()).toBe(waitMs);
+    clock.advance(waitMs - 1);
     expect(queue.take()).toBeUndefined();
     clock.advance(1);
     expect(queue.take()?.attempts).toBe(2);
   });
 
-  it("tries a pod again when the pod itself changed", () => {
+  it("tries a pod again when the pod itself changed in a way that may help", () => {
     const { queue, clock, put, reject } = queueOf();
-    put("p");
+    put("p", pod({ requests: { cpu: "2" } }));
     reject("Fit");
     clock.advance(1_000);
+    put("p", pod({ requests: { cpu: "3" }, labels: { a: "b" } }));
+    expect(queue.take()).toBeUndefined();
     put("p", pod({ requests: { cpu: "1m" } }));
     expect(queue.take()?.pod.spec?.containers?.[0]?.resources).toEqual({ requests: { cpu: "1m" } });
   });
@@ -166,6 +177,28 @@ describe("SchedulingQueue", () => {
     clock.advance(1_000);
     reject();
     queue.onPreempted("p");
+    expect(places(queue)).toEqual({ backoff: 1 });
+  });
+
+  it.each([
+    ["Fit", { backoff: 1 }],
+    ["Taints", { unschedulable: 1 }],
+  ])("lets the hint of %s decide when the last victim is gone", (by, expected) => {
+    const { queue, put } = queueOf();
+    put("p");
+    queue.requeueRejected(queue.take()?.key ?? "", new Set([by]), true);
+    queue.onEvent("PodDelete", { hasRoomFor: () => false });
+    queue.onPreempted("p");
+    expect(places(queue)).toEqual(expected);
+  });
+
+  it("wakes no pod of a higher priority when a nomination ends", () => {
+    const { queue, put, reject } = queueOf();
+    put("p", pod({ priority: 5 }));
+    reject("Fit");
+    queue.onEvent("PodDelete", { priorityMax: 4 });
+    expect(places(queue)).toEqual({ unschedulable: 1 });
+    queue.onEvent("PodDelete", { priorityMax: 5 });
     expect(places(queue)).toEqual({ backoff: 1 });
   });
 

@@ -5,12 +5,14 @@
 // Q3. An event that arrives while a pod is in flight counts for it: had it come a moment later it would have woken the pod.
 // Q4. While no pod is active, a rejected pod that was woken need not wait for its back-off. After an error, it must.
 // Q5. A gated pod is not tried. It is checked again when it or a ResourceClaim changes.
+// Q6. A rejected pod is woken only by the hint of a plugin that rejected it, or by the flush. That holds for its own changes, too.
 // Upstream: pkg/scheduler/backend/queue.
 import type { Clock } from "@lenj/base";
 import { eventRevision, withRevision } from "@lenj/client/cause";
 import type { corev1 } from "@lenj/proto/k8s";
 import BTreeModule from "sorted-btree";
-import type { ClusterEvent, EventSubject, Plugin } from "./framework.js";
+import { askHints, type Change, type ClusterEvent, type HintView, podEvents } from "./cluster-events.js";
+import type { Plugin } from "./framework.js";
 import { priorityOf } from "./preemption.js";
 
 // The library is CommonJS: seen from here, its class is the `default` of the default import.
@@ -33,12 +35,14 @@ export interface QueuedPod {
 
 export interface SchedulingQueueOptions {
   readonly clock: Clock;
-  readonly plugins: readonly Plugin[];
+  /** Those of the pod's profile. */
+  readonly pluginsOf: (pod: corev1.Pod) => readonly Plugin[];
+  readonly view: () => HintView;
   /** Whether a plugin's `preEnqueue` holds the pod back. */
   readonly isGated: (pod: corev1.Pod) => boolean;
   readonly initialBackoffMs: number;
   readonly maxBackoffMs: number;
-  /** A pod waits for events at most this long. */
+  /** A pod that has waited longer for an event is woken by the next flush. */
   readonly unschedulableMaxMs: number;
   /** A pod came to a place where it waits, and why: an event's name, or upstream's word for what happened. */
   readonly onIncoming?: (place: Exclude<Place, "inFlight">, cause: string) => void;
@@ -48,6 +52,9 @@ type Place = "active" | "backoff" | "unschedulable" | "gated" | "inFlight";
 
 const failure = "ScheduleAttemptFailure";
 
+/** Counted from the creation of the queue. */
+const flushIntervalMs = 30_000;
+
 interface Entry {
   readonly queued: QueuedPod;
   place: Place;
@@ -56,11 +63,13 @@ interface Entry {
   /** Errors since it was last rejected. */
   errors: number;
   rejections: number;
+  /** While others are evicted for it: whether a hint welcomed any of the deletions so far. Undefined: there was none. */
+  isHelped?: boolean | undefined;
 }
 
 interface Happening {
   readonly event: ClusterEvent;
-  readonly subject: EventSubject;
+  readonly change: Change;
 }
 
 export class SchedulingQueue {
@@ -83,13 +92,16 @@ export class SchedulingQueue {
   /** The one that failed first comes first. */
   readonly #unschedulable = new Set<Entry>();
   readonly #gated = new Set<Entry>();
-  readonly #plugins: ReadonlyMap<string, { readonly plugin: Plugin; readonly wakesOn: ReadonlySet<ClusterEvent> }>;
-  /** What happened since the pod in flight was taken. */
+  readonly #startedMs: number;
+  /** Until an extender rejects a pod, the frequent event "Other" concerns nobody. */
+  #hasExtenders = false;
+  /** The pod that was taken last, and what happened since. Others in flight are being bound. */
+  #taken: Entry | undefined;
   #missed: Happening[] = [];
   #sequence = 0;
 
   constructor(readonly options: SchedulingQueueOptions) {
-    this.#plugins = new Map(options.plugins.map((plugin) => [plugin.name, { plugin, wakesOn: new Set(plugin.wakesOn) }]));
+    this.#startedMs = options.clock.monotonicMs();
   }
 
   /** Pods by place, for metrics. */
@@ -130,11 +142,13 @@ export class SchedulingQueue {
     const { place } = known;
     // Its priority is part of its place among the active.
     if (place === "active") this.#active.delete(known);
+    const change = { before: known.queued.pod, after: pod };
+    const happenings = podEvents(change.before, pod).map((event) => ({ event, change }));
     known.queued.pod = pod;
     if (place === "active") this.#active.set(known, undefined);
     else if (place === "gated" && !isGated) this.#move(known, "active", "PodUpdate");
-    else if (place === "unschedulable") this.#wake(known, "PodUpdate");
-    else if (place === "inFlight") this.#missed.push({ event: "Other", subject: { pod } });
+    else if (place === "unschedulable" && this.#isWokenByAny(known, happenings)) this.#wake(known, "PodUpdate");
+    else if (place === "inFlight" && known === this.#taken) this.#missed.push(...happenings);
   }
 
   remove(key: string): void {
@@ -154,6 +168,8 @@ export class SchedulingQueue {
     this.#move(entry, "inFlight", "");
     entry.queued.attempts += 1;
     entry.queued.isPreempting = false;
+    entry.isHelped = undefined;
+    this.#taken = entry;
     this.#missed = [];
     return entry.queued;
   }
@@ -173,7 +189,8 @@ export class SchedulingQueue {
     entry.errors = 0;
     entry.rejections += 1;
     entry.queued.failedAtMs = this.options.clock.monotonicMs();
-    if (this.#missed.some((happening) => this.#isWokenBy(entry.queued, happening))) this.#wake(entry, failure);
+    this.#hasExtenders ||= [...rejectedBy].some((name) => this.#pluginOf(entry.queued.pod, name) === undefined);
+    if (this.#isWokenByAny(entry, this.#missed)) this.#wake(entry, failure);
     else this.#move(entry, "unschedulable", failure);
   }
 
@@ -194,16 +211,25 @@ export class SchedulingQueue {
     if (entry === undefined) return;
     entry.queued.isPreempting = false;
     if (hasFailed) entry.errors = entry.queued.attempts;
-    if (entry.place === "unschedulable") this.#wake(entry, "PodDelete");
+    if (entry.place === "unschedulable" && (hasFailed || entry.isHelped !== false)) this.#wake(entry, "PodDelete");
   }
 
   /** Something changed: pods that it may help are tried again. */
-  onEvent(event: ClusterEvent, subject: EventSubject = {}): void {
-    const happening = { event, subject };
-    if (this.#places.inFlight > 0) this.#missed.push(happening);
-    for (const entry of this.#unschedulable) if (this.#isWokenBy(entry.queued, happening)) this.#wake(entry, event);
-    if (event !== "ResourceClaim") return;
-    for (const entry of this.#gated) if (!this.options.isGated(entry.queued.pod)) this.#move(entry, "active", event);
+  onEvent(event: ClusterEvent, change: Change = {}): void {
+    if (event === "Other" && !this.#hasExtenders) return;
+    const happening = { event, change };
+    if (this.#taken?.place === "inFlight") this.#missed.push(happening);
+    let view: HintView | undefined;
+    for (const entry of this.#unschedulable) {
+      view ??= this.options.view();
+      if (this.#isWokenBy(entry, happening, view)) this.#wake(entry, event);
+    }
+    if (event === "ResourceClaim") this.checkGates();
+  }
+
+  /** Q5. */
+  checkGates(): void {
+    for (const entry of this.#gated) if (!this.options.isGated(entry.queued.pod)) this.#move(entry, "active", "ResourceClaim");
   }
 
   /** Milliseconds until a waiting pod becomes due by time alone; undefined: none will. */
@@ -216,7 +242,7 @@ export class SchedulingQueue {
   #promoteDue(): void {
     const nowMs = this.options.clock.monotonicMs();
     for (const entry of this.#unschedulable) {
-      if (nowMs - entry.queued.failedAtMs < this.options.unschedulableMaxMs) break;
+      if (nowMs < this.#flushMs(entry)) break;
       this.#wake(entry, "UnschedulableTimeout");
     }
     for (let entry = this.#backingOff.minKey(); entry !== undefined && entry.dueMs <= nowMs; entry = this.#backingOff.minKey())
@@ -224,8 +250,13 @@ export class SchedulingQueue {
   }
 
   #firstFlushMs(): number | undefined {
-    for (const { queued } of this.#unschedulable) return queued.failedAtMs + this.options.unschedulableMaxMs;
+    for (const entry of this.#unschedulable) return this.#flushMs(entry);
     return undefined;
+  }
+
+  #flushMs({ queued }: Entry): number {
+    const overdueMs = queued.failedAtMs + this.options.unschedulableMaxMs - this.#startedMs;
+    return this.#startedMs + (Math.floor(overdueMs / flushIntervalMs) + 1) * flushIntervalMs;
   }
 
   /** Tried again now, or when its back-off is over. */
@@ -272,16 +303,26 @@ export class SchedulingQueue {
     return queued.failedAtMs + Math.min(maxBackoffMs, initialBackoffMs * 2 ** Math.max(0, (errors || rejections) - 1));
   }
 
-  #isWokenBy({ pod, rejectedBy, isPreempting }: QueuedPod, { event, subject }: Happening): boolean {
-    if (event === "Other" && subject.pod !== undefined) return subject.pod === pod;
-    if (isPreempting && event === "PodDelete" && subject.hasRoomFor?.(pod) === false) return false;
-    // Rejected by nobody in particular (no nodes at all): everything is worth a try.
-    if (rejectedBy.size === 0 || event === "Other") return true;
+  #isWokenByAny(entry: Entry, happenings: readonly Happening[]): boolean {
+    return happenings.some((happening) => this.#isWokenBy(entry, happening, this.options.view()));
+  }
+
+  #isWokenBy(entry: Entry, { event, change }: Happening, view: HintView): boolean {
+    const { pod, rejectedBy, isPreempting } = entry.queued;
+    if (change.priorityMax !== undefined && priorityOf(pod) > change.priorityMax) return false;
+    // Rejected by nobody in particular (no nodes at all) or by an extender: everything is worth a try.
+    let isHelped = rejectedBy.size === 0;
     for (const name of rejectedBy) {
-      const known = this.#plugins.get(name);
-      if (known === undefined || (known.wakesOn.has(event) && known.plugin.isHelpedBy?.(pod, event, subject) !== false)) return true;
+      const plugin = this.#pluginOf(pod, name);
+      isHelped ||= plugin === undefined || askHints(plugin.wakesOn, pod, event, change, view);
     }
-    return false;
+    if (!isPreempting || event !== "PodDelete") return isHelped;
+    entry.isHelped ||= isHelped;
+    return isHelped && change.hasRoomFor?.(pod) !== false;
+  }
+
+  #pluginOf(pod: corev1.Pod, name: string): Plugin | undefined {
+    return this.options.pluginsOf(pod).find((plugin) => plugin.name === name);
   }
 }
 

@@ -38,6 +38,7 @@ const suggestions: Readonly<Record<string, Suggestion>> = {
   InterPodAffinity: () => "relax the pod's affinity and anti-affinity rules, or those of other pods that select it",
   PodTopologySpread: () => "raise maxSkew of the pod's topologySpreadConstraints, or make them ScheduleAnyway",
   VolumeBinding: (_pod, _node, { reasons }) => `fix its volumes: ${reasons.join(", ")}`,
+  VolumeRestrictions: (_pod, _node, { isPodWide, reasons }) => (isPodWide ? `fix its volumes: ${reasons.join(", ")}` : undefined),
 };
 
 /** Undefined: nothing is known that would help. */

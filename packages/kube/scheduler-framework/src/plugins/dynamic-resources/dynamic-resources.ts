@@ -10,6 +10,7 @@ import type { DeviceUse, DeviceView, NodeInfo, NodeSnapshot, PlacedPod } from ".
 import { allocateDevices, SearchTimeout } from "./allocator.js";
 import { awaitsConditions, hasFailedToBind, isReadyToBind } from "./binding-conditions.js";
 import { backedResources, type ExtendedClaim, extendedClaimOn } from "./extended-resources.js";
+import { deviceHints } from "./hints.js";
 import { inventoryOf, usesOf } from "./inventory.js";
 import { claimsOf, problemOf } from "./pod-claims.js";
 import { SharedResources } from "./shared-resources.js";
@@ -57,7 +58,7 @@ export function createDynamicResources(timeouts: Timeouts): Plugin<State> {
   return {
     name,
     weight: 2,
-    wakesOn: ["NodeAdd", "NodeAllocatable", "NodeLabel", "PodUpdate", "ResourceClaim"],
+    wakesOn: deviceHints,
     preEnqueue: (pod, devices) => {
       const claims = devices && claimsOf(pod, devices);
       return claims instanceof PodRefusal ? claims.reason : undefined;

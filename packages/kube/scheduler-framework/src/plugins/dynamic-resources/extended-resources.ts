@@ -12,7 +12,7 @@ import { selectsDevice } from "./device-selector.js";
 import { devicesFor } from "./inventory.js";
 
 export const extendedClaimAnnotation = "resource.kubernetes.io/extended-resource-claim";
-const classPrefix = "deviceclass.resource.kubernetes.io/";
+export const classPrefix = "deviceclass.resource.kubernetes.io/";
 
 type Mapping = corev1.ContainerExtendedResourceRequest;
 

@@ -17,7 +17,7 @@ export const imageLocality: Plugin<{ readonly wanted: readonly WantedImage[]; re
   name: "ImageLocality",
   weight: 1,
   isLocal: true,
-  wakesOn: [],
+  wakesOn: {},
   preScore: ({ pod }, _nodes, snapshot) => {
     const containers = [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])];
     const images = [

@@ -7,6 +7,7 @@ import { fieldsOf } from "../../config/configuration-fields.js";
 import { type Plugin, scoreMax } from "../../core/framework.js";
 import { familiesIn, type NodeInfo, type NodeSnapshot, type PlacedPod } from "../../core/node-snapshot.js";
 import { sumCounts, Tally } from "../../core/pod-families.js";
+import { affinityHints } from "./hints.js";
 import { type Term, termsOf, termsOfFamily } from "./terms.js";
 
 interface FilterState {
@@ -27,7 +28,7 @@ type ScoreState = ReadonlyMap<string, ReadonlyMap<string, number>>;
 export const interPodAffinity: Plugin<FilterState | ScoreState> = {
   name: "InterPodAffinity",
   weight: 2,
-  wakesOn: ["NodeAdd", "NodeLabel", "PodDelete", "PodLabel", "PodUpdate"],
+  wakesOn: affinityHints,
   preFilter: (pod, snapshot) => {
     const { near, far } = termsOf(pod.pod);
     const repelled = repelledTallies(pod, snapshot);

@@ -1,6 +1,7 @@
 import { matchesNodeSelectorTerm, matchesRequiredAffinity, termsError } from "@lenj/api/node-selection";
 import type { corev1 } from "@lenj/proto/k8s";
 import { fieldsOf } from "../../config/configuration-fields.js";
+import type { Hint } from "../../core/cluster-events.js";
 import { type Plugin, PodRefusal } from "../../core/framework.js";
 
 /** nodeSelector and node affinity, required and preferred. */
@@ -41,11 +42,14 @@ function createNodeAffinity(added: corev1.NodeAffinity = {}): Plugin {
     ...(spec?.affinity?.nodeAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? []),
     ...(added.preferredDuringSchedulingIgnoredDuringExecution ?? []),
   ];
+  // As upstream, a node that the pod's own terms matched already is no news, even if it only now matches the added ones.
+  const onNode: Hint<corev1.Node> = ({ spec = {} }, { before, after }) =>
+    matches(enforced, after) && matches(spec, after) && !matches(spec, before);
   return {
     name: "NodeAffinity",
     weight: 2,
     isLocal: true,
-    wakesOn: ["NodeAdd", "NodeLabel"],
+    wakesOn: { NodeAdd: onNode, NodeLabel: onNode },
     nodeNames: ({ pod }) => namesOf(pod.spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution),
     preFilter: ({ pod: { spec } }) => {
       const required = spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
@@ -59,11 +63,6 @@ function createNodeAffinity(added: corev1.NodeAffinity = {}): Plugin {
         ? undefined
         : { isResolvable: false, reasons: ["node(s) didn't match Pod's node affinity/selector"] };
     },
-    isHelpedBy: ({ spec }, _event, { node }) => {
-      if (node === undefined) return true;
-      const changed = { name: node.metadata?.name ?? "", labels: node.metadata?.labels ?? {} };
-      return matchesRequiredAffinity(spec ?? {}, changed) && matchesRequiredAffinity(enforced, changed);
-    },
     scoreError: ({ pod }) => preferencesError(pod.spec?.affinity?.nodeAffinity),
     preScore: ({ pod }) => (preferredOf(pod).length === 0 ? "skip" : undefined),
     score: ({ pod }, node) =>
@@ -72,6 +71,10 @@ function createNodeAffinity(added: corev1.NodeAffinity = {}): Plugin {
         .reduce((sum, term) => sum + (term.weight ?? 0), 0),
     normalize: "max",
   };
+}
+
+function matches(wanted: Parameters<typeof matchesRequiredAffinity>[0], node: corev1.Node | undefined): boolean {
+  return node !== undefined && matchesRequiredAffinity(wanted, { name: node.metadata?.name ?? "", labels: node.metadata?.labels ?? {} });
 }
 
 /** Undefined: one of the terms does not ask for a node by name. */

@@ -1,3 +1,4 @@
+import { always } from "../../core/cluster-events.js";
 import type { Plugin } from "../../core/framework.js";
 
 /** A pod that names its node goes nowhere else. */
@@ -5,7 +6,7 @@ export const nodeName: Plugin = {
   name: "NodeName",
   weight: 0,
   isLocal: true,
-  wakesOn: ["NodeAdd"],
+  wakesOn: { NodeAdd: always },
   preFilter: ({ pod }) => (pod.spec?.nodeName ? undefined : "skip"),
   filter: ({ pod }, node) =>
     pod.spec?.nodeName && pod.spec.nodeName !== node.name

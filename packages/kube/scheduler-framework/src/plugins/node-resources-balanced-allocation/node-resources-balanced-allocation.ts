@@ -31,7 +31,7 @@ function createBalancedAllocation(resources: readonly string[]): Plugin<NodeSnap
     name: "NodeResourcesBalancedAllocation",
     weight: 1,
     isLocal: true,
-    wakesOn: [],
+    wakesOn: {},
     // Pods that ask for nothing do not change the balance.
     preScore: ({ requests }, _, snapshot) => (resources.every((name) => amountOf(requests.actual, name) === 0) ? "skip" : snapshot),
     score: ({ requests }, node, { devices, emulation }) => {

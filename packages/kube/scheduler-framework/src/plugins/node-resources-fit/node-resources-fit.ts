@@ -2,7 +2,7 @@ import { hasChange } from "@lenj/component-base/emulation";
 import { fieldsOf } from "../../config/configuration-fields.js";
 import type { Plugin } from "../../core/framework.js";
 import type { NodeSnapshot } from "../../core/node-snapshot.js";
-import { parseResources, podRequests } from "../../core/pod-resources.js";
+import { fitHints } from "./hints.js";
 import { leastAllocated, parseStrategy, scoreResources } from "./scoring-strategy.js";
 
 /** The node has what the pod asks for; among those that do, the emptier one is better, unless another strategy is wanted. */
@@ -30,7 +30,7 @@ export function createNodeResourcesFit(
     name: "NodeResourcesFit",
     weight: 1,
     isLocal: true,
-    wakesOn: ["NodeAdd", "NodeAllocatable", "PodDelete", "PodUpdate", "ResourceClaim"],
+    wakesOn: fitHints,
     preFilter: (_, snapshot) => snapshot,
     filter: ({ requests }, node, { devices, emulation }) => {
       const wanted = requests.actual;
@@ -60,14 +60,6 @@ export function createNodeResourcesFit(
         if (!isIgnored(name) && (node.allocatable.scalars.get(name) || devices?.classOfResource(name) === undefined))
           check(name, amount, node.allocatable.scalars.get(name) ?? 0, node.requested.scalars.get(name) ?? 0);
       return reasons.length === 0 ? undefined : { isResolvable, reasons };
-    },
-    isHelpedBy: (pod, event, { node }) => {
-      // A new device class may stand behind a resource.
-      if (event === "ResourceClaim") return podRequests(pod).actual.scalars.size > 0;
-      if (node === undefined || (event !== "NodeAdd" && event !== "NodeAllocatable")) return true;
-      // A node that is too small when it is empty helps nobody.
-      const [wanted, offered] = [podRequests(pod).actual, parseResources(node.status?.allocatable)];
-      return wanted.milliCPU <= offered.milliCPU && wanted.memoryBytes <= offered.memoryBytes;
     },
     preScore: (_pod, _nodes, snapshot) => snapshot,
     score: (pod, node, { devices }) => scoreResources(pod, node, strategy, devices),

@@ -105,7 +105,7 @@ export const systemDefaults: readonly corev1.TopologySpreadConstraint[] = [
 export function withOwnSelector(
   defaults: readonly corev1.TopologySpreadConstraint[],
   pod: corev1.Pod,
-  snapshot: NodeSnapshot,
+  snapshot: Pick<NodeSnapshot, "ownerSelector" | "services">,
 ): readonly corev1.TopologySpreadConstraint[] {
   if (defaults.length === 0) return [];
   const { namespace = "", labels = {} } = pod.metadata ?? {};

@@ -1,8 +1,9 @@
 // Keeps the pods of a selection evenly over the values of a node label (host names, zones).
 // Upstream: plugins/podtopologyspread, KEP-895. minDomains, matchLabelKeys and the node inclusion policies are honoured.
 import type { corev1 } from "@lenj/proto/k8s";
+import type { HintView } from "../../core/cluster-events.js";
 import { type Plugin, scoreMax } from "../../core/framework.js";
-import type { NodeInfo, NodeSnapshot } from "../../core/node-snapshot.js";
+import type { NodeInfo } from "../../core/node-snapshot.js";
 import { Tally } from "../../core/pod-families.js";
 import {
   type Constraint,
@@ -13,6 +14,7 @@ import {
   systemDefaults,
   withOwnSelector,
 } from "./constraints.js";
+import { spreadHints } from "./hints.js";
 
 interface HardConstraint extends Constraint {
   /** Pods of the selection in each domain that the pod may use. */
@@ -44,17 +46,19 @@ export const podTopologySpread = createPodTopologySpread(systemDefaults);
 export function createPodTopologySpread(defaults: readonly corev1.TopologySpreadConstraint[]): Plugin<State> {
   // Nodes may lack labels that nobody asked for.
   const isLenient = defaults === systemDefaults;
-  const constraintsOf = (pod: corev1.Pod, snapshot: NodeSnapshot, when: When): readonly corev1.TopologySpreadConstraint[] => {
+  const constraintsOf = (pod: corev1.Pod, view: HintView, when: When): readonly corev1.TopologySpreadConstraint[] => {
     const own = pod.spec?.topologySpreadConstraints ?? [];
     const wanted = (own.length > 0 ? own : defaults).filter(({ whenUnsatisfiable }) => whenUnsatisfiable === when);
-    return own.length > 0 ? wanted : withOwnSelector(wanted, pod, snapshot);
+    return own.length > 0 ? wanted : withOwnSelector(wanted, pod, view);
   };
+  const hardConstraintsOf = (pod: corev1.Pod, view: HintView): Constraint[] =>
+    compileConstraints(pod, constraintsOf(pod, view, "DoNotSchedule"));
   return {
     name: "PodTopologySpread",
     weight: 2,
-    wakesOn: ["NodeAdd", "NodeDelete", "NodeLabel", "NodeTaint", "PodDelete", "PodLabel", "PodUpdate"],
+    wakesOn: spreadHints(hardConstraintsOf),
     preFilter: (pod, snapshot) => {
-      const constraints = compileConstraints(pod.pod, constraintsOf(pod.pod, snapshot, "DoNotSchedule"));
+      const constraints = hardConstraintsOf(pod.pod, snapshot);
       if (constraints.length === 0) return "skip";
       const keys = constraints.map(({ topologyKey }) => topologyKey);
       return constraints.map((constraint) => {

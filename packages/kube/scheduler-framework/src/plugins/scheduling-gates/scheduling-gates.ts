@@ -4,7 +4,7 @@ import type { Plugin } from "../../core/framework.js";
 export const schedulingGates: Plugin = {
   name: "SchedulingGates",
   weight: 0,
-  wakesOn: ["PodUpdate"],
+  wakesOn: {},
   preEnqueue: (pod) =>
     (pod.spec?.schedulingGates ?? []).length > 0 ? "Scheduling is blocked due to non-empty scheduling gates" : undefined,
 };

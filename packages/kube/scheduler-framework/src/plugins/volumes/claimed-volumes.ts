@@ -22,6 +22,14 @@ export interface ClaimedVolumes {
 export const namedClaimsOf = ({ spec }: corev1.Pod): string[] =>
   (spec?.volumes ?? []).flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []);
 
+/** Whether the pod has a volume for the claim, be it ephemeral. */
+export const usesClaim = (pod: corev1.Pod, { metadata }: corev1.PersistentVolumeClaim = {}): boolean =>
+  metadata?.namespace === pod.metadata?.namespace && claimNamesOf(pod).some(({ claim }) => claim === metadata?.name);
+
+/** Whether the pod asks for the claim by its name. */
+export const namesClaim = (pod: corev1.Pod, { metadata }: corev1.PersistentVolumeClaim = {}): boolean =>
+  metadata?.namespace === pod.metadata?.namespace && namedClaimsOf(pod).includes(metadata?.name ?? "");
+
 /** Undefined: the pod has no claims. */
 export function readClaims(pod: corev1.Pod, view: VolumeView): ClaimedVolumes | undefined {
   const names = claimNamesOf(pod);

@@ -1,8 +1,9 @@
 // A node can hold only so many volumes of a CSI driver. Source: pkg/scheduler/framework/plugins/nodevolumelimits.
 import { claimNamesOf, storageClassOf } from "@lenj/api/volume-matching";
-import type { corev1 } from "@lenj/proto/k8s";
+import type { corev1, storagev1 } from "@lenj/proto/k8s";
 import type { Plugin } from "../../core/framework.js";
 import type { VolumeView } from "../../core/node-snapshot.js";
+import { namedClaimsOf, usesClaim } from "./claimed-volumes.js";
 
 interface State {
   readonly view: VolumeView;
@@ -13,7 +14,14 @@ interface State {
 export const nodeVolumeLimits: Plugin<State> = {
   name: "NodeVolumeLimits",
   weight: 0,
-  wakesOn: ["NodeAdd", "PodDelete", "Volume"],
+  wakesOn: {
+    CSINode: (_pod, { before, after }) =>
+      before === undefined || (after?.spec?.drivers ?? []).some(({ name }) => limitOf(after, name) > limitOf(before, name)),
+    PersistentVolumeClaim: (pod, { before, after }) => before === undefined && usesClaim(pod, after),
+    PodDelete: (_pod, { before = {} }) => claimNamesOf(before).length > 0,
+    // As upstream, not for a pod whose claims are all ephemeral.
+    VolumeAttachmentDelete: (pod) => namedClaimsOf(pod).length > 0,
+  },
   preFilter: ({ pod }, { volumes: view }) => {
     if (view?.csiNode === undefined) return "skip";
     const wanted = driversOf(pod, view);
@@ -38,6 +46,9 @@ export const nodeVolumeLimits: Plugin<State> = {
     return undefined;
   },
 };
+
+const limitOf = (node: storagev1.CSINode | undefined, driver: string): number =>
+  node?.spec?.drivers?.find(({ name }) => name === driver)?.allocatable?.count ?? 0;
 
 /** By the handle of each volume, or by its claim as long as there is no volume. */
 function driversOf(pod: corev1.Pod, view: VolumeView): Map<string, string> {

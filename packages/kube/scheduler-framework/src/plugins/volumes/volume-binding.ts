@@ -1,12 +1,13 @@
 // Puts pods where their volumes are, and has volumes chosen or made where the pod is to run.
 // Source: pkg/scheduler/framework/plugins/volumebinding.
 import { bindCompleted, boundByController, findVolumeOn, isReachableFrom, selectedNode } from "@lenj/api/volume-matching";
-import { compileLabelSelector, Quantity } from "@lenj/apimachinery";
+import { compileLabelSelector, Quantity, semanticEqual } from "@lenj/apimachinery";
 import { resources } from "@lenj/client";
 import type { corev1, storagev1 } from "@lenj/proto/k8s";
+import { always } from "../../core/cluster-events.js";
 import { type Plugin, PodRefusal, type Preparation } from "../../core/framework.js";
 import type { NodeInfo, VolumeView } from "../../core/node-snapshot.js";
-import { type ClaimedVolumes, readClaims, requestOf, type WaitingClaim } from "./claimed-volumes.js";
+import { type ClaimedVolumes, readClaims, requestOf, usesClaim, type WaitingClaim } from "./claimed-volumes.js";
 
 interface State extends ClaimedVolumes {
   readonly view: VolumeView;
@@ -15,7 +16,23 @@ interface State extends ClaimedVolumes {
 export const volumeBinding: Plugin<State> = {
   name: "VolumeBinding",
   weight: 0,
-  wakesOn: ["NodeAdd", "NodeLabel", "PodUpdate", "Volume"],
+  wakesOn: {
+    // As upstream, only inline volumes count, although capacity matters only to claims.
+    CSIDriver: ({ spec }, { before, after }) =>
+      before?.spec?.storageCapacity === true &&
+      after?.spec?.storageCapacity !== true &&
+      (spec?.volumes ?? []).some(({ csi }) => csi?.driver === before.metadata?.name),
+    CSINode: (_pod, { before, after }) => before === undefined || migratedPluginsOf(before) !== migratedPluginsOf(after),
+    CSIStorageCapacity: (_pod, { before, after }) => {
+      const [old, now] = [before, after].map((one) => one?.maximumVolumeSize ?? one?.capacity);
+      return before === undefined || (now !== undefined && (old === undefined || Quantity.parse(now).compare(Quantity.parse(old)) > 0));
+    },
+    NodeAdd: always,
+    NodeLabel: always,
+    PersistentVolume: always,
+    PersistentVolumeClaim: (pod, { after }) => usesClaim(pod, after),
+    StorageClass: (_pod, { before, after }) => before === undefined || !semanticEqual(before.allowedTopologies, after?.allowedTopologies),
+  },
   preFilter: ({ pod }, { volumes: view }) => {
     const claimed = view && readClaims(pod, view);
     if (view === undefined || claimed === undefined) return "skip";
@@ -35,6 +52,9 @@ export const volumeBinding: Plugin<State> = {
     return preparationOf(pod, node, { ...claimed, view });
   },
 };
+
+const migratedPluginsOf = (node: storagev1.CSINode | undefined): string =>
+  node?.metadata?.annotations?.["storage.alpha.kubernetes.io/migrated-plugins"] ?? "";
 
 const noVolume = "node(s) didn't find available persistent volumes to bind";
 

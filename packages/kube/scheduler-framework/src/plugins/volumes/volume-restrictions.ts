@@ -3,8 +3,9 @@
 
 import { hasChange } from "@lenj/component-base/emulation";
 import type { corev1 } from "@lenj/proto/k8s";
-import type { Plugin } from "../../core/framework.js";
-import { namedClaimsOf } from "./claimed-volumes.js";
+import { always } from "../../core/cluster-events.js";
+import { type Plugin, PodRefusal } from "../../core/framework.js";
+import { namedClaimsOf, namesClaim } from "./claimed-volumes.js";
 
 interface State {
   readonly namespace: string;
@@ -17,9 +18,18 @@ interface State {
 export const volumeRestrictions: Plugin<State> = {
   name: "VolumeRestrictions",
   weight: 0,
-  wakesOn: ["NodeAdd", "PodDelete", "Volume"],
+  wakesOn: {
+    NodeAdd: always,
+    PersistentVolumeClaim: (pod, { before, after }) => before === undefined && namesClaim(pod, after),
+    // As upstream, a pod of another namespace does not count, although its disk was in the way.
+    PodDelete: (pod, { before: gone = {} }) =>
+      gone.metadata?.namespace === pod.metadata?.namespace &&
+      (contendForDisk(pod, gone) || namedClaimsOf(gone).some((name) => namedClaimsOf(pod).includes(name))),
+  },
   preFilter: ({ pod }, { volumes, nodes, emulation }) => {
     const { namespace = "" } = pod.metadata ?? {};
+    const missing = volumes && namedClaimsOf(pod).find((name) => volumes.claim(namespace, name) === undefined);
+    if (missing !== undefined) return new PodRefusal(`persistentvolumeclaim ${JSON.stringify(missing)} not found`);
     const isExclusive = (name: string): boolean =>
       volumes?.claim(namespace, name)?.spec?.accessModes?.includes("ReadWriteOncePod") === true;
     const claims = new Set(namedClaimsOf(pod).filter(isExclusive));
@@ -32,9 +42,8 @@ export const volumeRestrictions: Plugin<State> = {
   },
   suppose: (state, _pod, other, _node, sign) => (uses(other.pod, state) ? { ...state, users: state.users + sign } : state),
   filter: ({ pod }, node, { users, reason }) => {
-    const isTaken = ([id, isReadOnly]: Disk): boolean =>
-      node.pods.some((other) => disksOf(other.pod).some(([same, isShared]) => same === id && !(isReadOnly && isShared)));
-    if (disksOf(pod).some(isTaken)) return { isResolvable: true, reasons: ["node(s) had no available disk"] };
+    if (node.pods.some((other) => contendForDisk(pod, other.pod)))
+      return { isResolvable: true, reasons: ["node(s) had no available disk"] };
     return users === 0 ? undefined : { isResolvable: true, reasons: [reason] };
   },
 };
@@ -49,6 +58,9 @@ function disksOf({ spec }: corev1.Pod): Disk[] {
     return rbd?.monitors.map((monitor) => [`rbd ${monitor} ${rbd.pool} ${rbd.image}`, rbd.readOnly]) ?? [];
   });
 }
+
+const contendForDisk = (pod: corev1.Pod, other: corev1.Pod): boolean =>
+  disksOf(pod).some(([id, isReadOnly]) => disksOf(other).some(([same, isShared]) => same === id && !(isReadOnly && isShared)));
 
 function uses(pod: corev1.Pod, { namespace, claims }: Pick<State, "namespace" | "claims">): boolean {
   return pod.metadata?.namespace === namespace && namedClaimsOf(pod).some((claim) => claims.has(claim));

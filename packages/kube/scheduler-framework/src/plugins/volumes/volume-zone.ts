@@ -1,6 +1,10 @@
 // Volumes that carry the labels of a zone are reached only from there. Source: pkg/scheduler/framework/plugins/volumezone.
+
+import { semanticEqual } from "@lenj/apimachinery";
+import type { corev1 } from "@lenj/proto/k8s";
+import { always } from "../../core/cluster-events.js";
 import type { Plugin } from "../../core/framework.js";
-import { namedClaimsOf } from "./claimed-volumes.js";
+import { namedClaimsOf, namesClaim } from "./claimed-volumes.js";
 
 const zoneLabels = [
   "topology.kubernetes.io/zone",
@@ -17,15 +21,17 @@ interface Place {
 export const volumeZone: Plugin<readonly Place[]> = {
   name: "VolumeZone",
   weight: 0,
-  wakesOn: ["NodeAdd", "NodeLabel", "Volume"],
+  wakesOn: {
+    NodeAdd: always,
+    NodeLabel: always,
+    PersistentVolume: (_pod, { before, after }) => before === undefined || !semanticEqual(placesOf(before), placesOf(after)),
+    PersistentVolumeClaim: (pod, { after }) => namesClaim(pod, after),
+    StorageClass: (_pod, { before, after }) => before === undefined && after?.volumeBindingMode === "WaitForFirstConsumer",
+  },
   preFilter: ({ pod }, { volumes }) => {
     const places = namedClaimsOf(pod).flatMap((name) => {
       const volume = volumes?.volume(volumes.claim(pod.metadata?.namespace ?? "", name)?.spec?.volumeName ?? "");
-      return zoneLabels.flatMap((label) => {
-        const values = (volume?.metadata?.labels?.[label] ?? "").split("__");
-        // A list with an empty zone is ignored as a whole.
-        return values.includes("") ? [] : [{ label, values }];
-      });
+      return placesOf(volume);
     });
     return places.length === 0 ? "skip" : places;
   },
@@ -38,3 +44,11 @@ export const volumeZone: Plugin<readonly Place[]> = {
       : { isResolvable: false, reasons: ["node(s) had no available volume zone"] };
   },
 };
+
+function placesOf(volume: corev1.PersistentVolume | undefined): Place[] {
+  return zoneLabels.flatMap((label) => {
+    const values = (volume?.metadata?.labels?.[label] ?? "").split("__").sort();
+    // A list with an empty zone is ignored as a whole.
+    return values.includes("") ? [] : [{ label, values }];
+  });
+}
