@@ -16,6 +16,7 @@ const unsupportedParameters = [
   "clocks",
   "damage",
   "process",
+  "match",
   "dropDirty",
 ];
 

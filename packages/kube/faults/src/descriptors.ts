@@ -1,7 +1,17 @@
 // One descriptor for each fault. The CLI's commands, the keys of experiment files, the dashboard's actions and validation derive from it.
 import { plural } from "@lenj/base";
 import { apiFaultDescriptors } from "./api.js";
-import { directions, diskErrors, type Fault, type FaultParameters, type FaultType, lossModes, signals, tcpModes } from "./fault.js";
+import {
+  directions,
+  diskErrors,
+  type Fault,
+  type FaultParameters,
+  type FaultType,
+  lossModes,
+  processMatches,
+  signals,
+  tcpModes,
+} from "./fault.js";
 import { expectationOf, type FieldParameter, isValidValue, type Parameter } from "./parameter.js";
 import { parsePodTarget, parseServiceAccountTarget, scopeOf, type TargetScope } from "./targets.js";
 import { describeDNSFault, describeHTTPFault, dnsFaultParameters, httpFaultParameters } from "./traffic.js";
@@ -35,7 +45,14 @@ const oneProcess: Parameter = {
   name: "process",
   unit: "text",
   ...podOption,
-  help: "affect only the oldest process with this name, or whose command line matches this pattern, such as '*walsender*'",
+  help: "affect only the process with this name, or whose command line matches this pattern, such as '*walsender*'",
+};
+const match: Parameter = {
+  name: "match",
+  unit: "choice",
+  choices: processMatches,
+  ...podOption,
+  help: "if several processes match, affect the oldest, the newest or all (default: refuse, and list them)",
 };
 const direction: Parameter = {
   name: "direction",
@@ -64,8 +81,8 @@ const trafficNotes = ({ from, direction = "both" }: FaultParameters<"partition">
   from ? `with ${from}` : "",
   directionNotes[direction],
 ];
-const containerNote = ({ container, process }: FaultParameters<"pause">): string =>
-  noted(container && `container ${container}`, process && `process ${process}`);
+const containerNote = ({ container, process, match }: FaultParameters<"pause">): string =>
+  noted(container && `container ${container}`, process && `${match === "all" ? "every " : match ? `${match} ` : ""}process ${process}`);
 
 export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> } = {
   kill: {
@@ -79,6 +96,7 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
       deletePod: { name: "delete", unit: "flag", ...podOption, help: "delete the pod with no grace period" },
       container,
       process: oneProcess,
+      match,
       damage: {
         name: "damage",
         unit: "text",
@@ -108,6 +126,7 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
       hold: { name: "hold", unit: "flag", scope: "lab", help: "do not restart the process if it exits while it is paused" },
       container,
       process: oneProcess,
+      match,
     },
     describe: (fault, until) => `paused${until("resume")}${containerNote(fault)}`,
     describeCleared: () => "resumed",

@@ -15,14 +15,15 @@ export const lossModes = ["all", "data", "torn"] as const;
 export const tcpModes = ["reset", "silence"] as const;
 
 /** As seen from the target. */
+export const processMatches = ["oldest", "newest", "all"] as const;
 export const directions = ["both", "out", "in"] as const;
 
 /** The packets that a network fault affects. On a pod, `from` is a comma-separated list of pod targets, IP addresses, CIDRs, `pods` and `apiserver`. */
 type Traffic = { from?: string; direction?: (typeof directions)[number] };
 /** A comma-separated list of container names. */
 type Containers = { container?: string };
-/** The name of a process in a container, or a wildcard pattern for its command line. */
-type OneProcess = { process?: string };
+/** The name of a process in a container, or a wildcard pattern for its command line. Without `match`, only one may have it. */
+type OneProcess = { process?: string; match?: (typeof processMatches)[number] };
 /** `damage` is a glob pattern for the absolute path of a file. */
 type Damage = { damage?: string; flipBits?: number; truncateBytes?: number; seed?: number };
 
@@ -79,7 +80,7 @@ export const withDuration = (fault: Fault): Fault =>
 /** Faults on a pod or service account that differ in one of these select different things. */
 const selectionFields: readonly string[] = [
   ...["type", "target", "container", "from", "direction", "oneWay", "volume", "path", "methods", "clocks", "verbs", "resources"],
-  ...["names", "port", "method", "requestHeaders", "response", "code", "responseHeaders", "dropDirty", "process", "after"],
+  ...["names", "port", "method", "requestHeaders", "response", "code", "responseHeaders", "dropDirty", "process", "match", "after"],
 ];
 
 /** Equal for faults of one type that select the same thing. `combineFaults` gives their joint effect. */

@@ -23,8 +23,8 @@ describeLab("the tutorial on a database's failover", () => {
     await reader.type("lenj kubectl apply -f examples/chaos/patroni/manifests.yaml");
     await reader.type("lenj kubectl rollout status statefulset/db");
     const output = await reader.type("lenj experiment suite failover.yaml --fault isolate-pod").catch((error: Error) => error.message);
-    expect(output).toMatch(/^synchronous=false +isolate-pod +[\d.]+ s +\d+ +[\d.]+ s +none +FAILED$/m);
-    expect(output).toMatch(/^synchronous=true +isolate-pod +[\d.]+ s +none +- +none +PASSED$/m);
+    expect(output).toMatch(/^synchronous=false +isolate-pod +[\d.]+ s +[\d.]+ s +\d+ +[\d.]+ s +none +FAILED\b/m);
+    expect(output).toMatch(/^synchronous=true +isolate-pod +[\d.]+ s +[\d.]+ s +none +- +none +PASSED\b/m);
     const links = readFileSync(`${reader.folder}/failover.runs/index.html`, "utf8").match(/(?<=href=")[^"]+/g) ?? [];
     expect(links.map((link) => existsSync(`${reader.folder}/failover.runs/${link}`))).toEqual([true, true]);
     expect(await reader.type("lenj experiment judge failover.runs/2.run")).toMatch(/member db-\d: [1-9]\d* acknowledged, 0 lost/);

@@ -111,6 +111,20 @@ describeLab("faults on pods", () => {
     );
   });
 
+  it("does not choose among several processes by itself", async () => {
+    await inPod("for n in 1 2 3; do sleep 543$n > /dev/null 2>&1 & sleep 0.1; done");
+    const stopped = () => inPod("ps -o stat,args | grep '^T.*sleep 543[123]' | grep -o '543.' | xargs");
+    const pause = ["pause", "pod/web-0", "--process", "*sleep 543*"];
+    expect((await lab.lenj(...pause)).stderr).toMatch(/3 processes match .*PID \d+ \(sleep 5431\).*`match`/);
+    for (const [match, expected] of Object.entries({ oldest: "5431", newest: "5433", all: "5431 5432 5433" })) {
+      await lab.mustLenj(...pause, "--match", match);
+      expect(await stopped()).toBe(expected);
+      await lab.mustLenj("clear", "--all");
+    }
+    await lab.mustLenj("kill", ...pause.slice(1), "--match", "all");
+    expect(await inPod("ps -o stat,args | grep '^[^Z].*sleep 543[123]' || echo gone")).toBe("gone");
+  });
+
   it("cuts a pod off from the pods and the API server, but not from its node or other hosts", async () => {
     const reaches = (address: string): Promise<string> => inPod(`nc -w 1 ${address} -e /busybox true 2> /dev/null && echo yes || echo no`);
     const addresses = ["10.96.0.1 443", `${(await statusOf("web-1")).podIP} 80`, "10.96.0.10 53"];

@@ -88,7 +88,7 @@ describeLab("a lab of upstream's components", () => {
     const suite = experiment.replace(/^faults: .*$/m, "faults: [{ name: slow, delay: pod/app, latency: 20ms, at: 1s, for: 2s }]");
     writeFileSync(`${reader.folder}/suite.yaml`, suite);
     expect(await failure("lenj experiment suite suite.yaml")).toContain("--in-place");
-    expect(await reader.type("lenj experiment suite suite.yaml --in-place")).toMatch(/^- +slow .*PASSED$/m);
+    expect(await reader.type("lenj experiment suite suite.yaml --in-place")).toMatch(/^- +slow .*PASSED\b/m);
   });
 
   it.each([

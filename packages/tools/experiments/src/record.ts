@@ -44,6 +44,8 @@ export interface ClientRecord {
   readonly namespaces?: readonly string[];
   /** What the user's own checker said. Without `isValid`, it could not decide. */
   readonly checked?: { readonly isValid?: boolean; readonly text: string };
+  /** Of a store whose members pass writes on to a leader: each time that another one has said that it leads. */
+  readonly leaders?: readonly { readonly member: string; readonly atMs: number }[];
   /** Its standard output, and when each line arrived. */
   readonly lines: readonly string[];
   readonly timesMs: readonly number[];

@@ -107,7 +107,7 @@ export class HistoryClient implements RunningClient {
     const writes = this.#read(this.#lines).operations.filter((one) => one.isMember && isTelling(one));
     const latest = new Map(writes.map(({ process, outcome }) => [process, outcome]));
     const writable = [...latest].flatMap(([name, outcome]) => (outcome === "ok" ? name : []));
-    const leaders = writable.filter((name) => name === this.link?.leader);
+    const leaders = writable.filter((name) => name === this.link?.leaders.at(-1)?.member);
     return (leaders.length > 0 ? leaders : writable).map((name) => podTarget(this.load.namespace, name));
   }
 
@@ -145,6 +145,7 @@ export class HistoryClient implements RunningClient {
       this.#failure ??= `did not exit within ${waitMs / 1_000} s after its standard input was closed`;
     });
     const timesMs = this.#timesMs.map((atMs) => Math.round((atMs - startMs) * 100) / 100);
+    const leaders = (this.link?.leaders ?? []).map(({ member, atMs }) => ({ member, atMs: Math.round(atMs - startMs) }));
     const checked = checker && (await runChecker(checker, this.load, this.#lines, { commands: this.commands, clock, signal }));
     return {
       record: {
@@ -152,6 +153,7 @@ export class HistoryClient implements RunningClient {
         model,
         ...(isolation && { isolation }),
         ...(checked && { checked }),
+        ...(leaders.length > 0 && { leaders }),
         ...(pod !== undefined && { isInPod: true }),
         ...namespacesOfClient(this.load),
         lines: [...this.#lines],

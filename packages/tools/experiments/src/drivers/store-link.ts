@@ -13,8 +13,8 @@ export class StoreLink {
   readonly #pods = new Map<string, corev1.Pod>();
   /** Why the faults cannot begin yet, or "". */
   obstacle: string;
-  /** The member that has last said that it leads the others. */
-  leader: string | undefined;
+  /** Each time that another member has said that it leads the others, by `performance.now()`. */
+  readonly leaders: { readonly member: string; readonly atMs: number }[] = [];
 
   constructor(
     private readonly child: ChildProcess,
@@ -26,7 +26,7 @@ export class StoreLink {
     this.obstacle = store?.members === undefined ? "" : "the members have not been read yet";
     child.on("message", (message: ClientMessage) => {
       if ("obstacle" in message) this.obstacle = message.obstacle;
-      else if ("leader" in message) this.leader = message.leader;
+      else if ("leader" in message) this.#onLeader(message.leader);
       else
         this.#forward(message.destination).then(
           (address) => this.send({ destination: message.destination, port: Number(address.split(":")[1]) }),
@@ -51,6 +51,10 @@ export class StoreLink {
   /** A client that has exited is reported by its exit. */
   send(message: RunMessage): void {
     this.child.send(message, () => {});
+  }
+
+  #onLeader(member: string): void {
+    if (member !== this.leaders.at(-1)?.member) this.leaders.push({ member, atMs: performance.now() });
   }
 
   #forward(destination: Destination): Promise<string> {

@@ -52,8 +52,8 @@ export interface ClientFigures extends RequestFigures {
   readonly members: readonly MemberFigures[];
   /** Absent unless the client has sessions with the members of a store that has one primary. */
   readonly twoPrimariesMs?: number;
-  /** When a new primary has first acknowledged a write. */
-  readonly successorMs?: number;
+  /** When another member was first seen as the primary or leader. Null: never. Absent if the store has no such role. */
+  readonly successorMs?: number | null;
 }
 
 /** `bounds` apply to the operations that began while the load ran. Those after it only read the data back. */
@@ -104,7 +104,7 @@ export function judgeClient(
   const bounded = (kinds.length > 0 ? kinds : [whole]).flatMap((one) => [one.checkAvailability(bounds), one.checkOutage(bounds)]);
   const lost = lostOf(anomalies);
   const lostMs = lost.map(({ completed }) => timeOf(completed, client));
-  const { overlaps, successorMs } = findPrimaries(operations, client) ?? {};
+  const { overlaps, successorMs } = findPrimaries(operations, client);
   return {
     checks: [check, ...checkPrimaries(subject, overlaps), ...checkOwn(subject, client), ...bounded, ...whole.checkLatency(bounds)],
     affected: affectedOfClient(client, operations, lost, watch.stoppedMs),

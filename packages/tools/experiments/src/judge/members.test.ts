@@ -38,6 +38,19 @@ it.each([
   expect([figures.twoPrimariesMs, findings]).toEqual([expected, []]);
 });
 
+it("sees a successor only in another member, also among members that all accept writes", () => {
+  const successorOf = (calls: Call[], more = {}) => judgeCalls(readBack(calls), more).figures.successorMs;
+  expect(successorOf([...writes("a", -500, 1_000), ...writes("a", 5_000, 7_000)])).toBeNull();
+  const all = [...writes("a", -500, 5_000), ...writes("b", -400, 5_100)];
+  const leaders = [
+    ["b", -900],
+    ["a", -300],
+    ["b", 2_000],
+    ["a", 2_100],
+  ].map(([member, atMs]) => ({ member, atMs }));
+  expect([0, 2, 4].map((count) => successorOf(all, { leaders: leaders.slice(0, count) }))).toEqual([undefined, null, 2_000]);
+});
+
 it("does not count a replica's refusals as failures", () => {
   const { figures } = judgeCalls(readBack([...writes("service", -500, 8_500), ...writes("b", -400, 7_100, "fail")]));
   expect(figures).toMatchObject({ failed: 0, longestOutageMs: 0 });

@@ -38,17 +38,17 @@ function findTerms(name: string, writes: readonly Operation[], client: ClientRec
 }
 
 export interface Primaries {
-  /** When two members have accepted writes at once, earliest first. Each span has both names. */
-  readonly overlaps: readonly Span[];
-  /** When another member than the first has first acknowledged a write. */
-  readonly successorMs: number | undefined;
+  /** When two members have accepted writes at once, earliest first. Each span has both names. Absent if several are meant to. */
+  readonly overlaps?: readonly Span[];
+  /** When another member than the first was first seen as the primary or leader. Null: never. Absent if the store has no such role. */
+  readonly successorMs?: number | null;
 }
 
-/** Undefined unless exactly one member accepted writes before the load began: otherwise the store is meant to have several, or nothing is known. */
-export function findPrimaries(operations: readonly Operation[], client: ClientRecord): Primaries | undefined {
+/** A store has one primary if exactly one member accepted writes before the load began. */
+export function findPrimaries(operations: readonly Operation[], client: ClientRecord): Primaries {
   const writes = operations.filter((one) => one.isMember && isWrite(one));
   const early = writes.filter(({ outcome, completed }) => outcome === "ok" && timeOf(completed, client) < 0);
-  if (new Set(early.map(({ process }) => process)).size !== 1) return undefined;
+  if (new Set(early.map(({ process }) => process)).size !== 1) return findNextLeader(client);
   const terms = [...groupBy(writes, ({ process }) => process)].flatMap(([name, some]) => findTerms(name, some, client));
   const spans: Span[] = [];
   let longest: Span | undefined;
@@ -57,5 +57,11 @@ export function findPrimaries(operations: readonly Operation[], client: ClientRe
     if (longest !== undefined && untilMs > fromMs) spans.push({ name: `${longest.name} and ${term.name}`, fromMs, untilMs });
     if (longest === undefined || term.untilMs > longest.untilMs) longest = term;
   }
-  return { overlaps: spans, successorMs: terms.find(({ name }) => name !== early[0]?.process)?.fromMs };
+  return { overlaps: spans, successorMs: terms.find(({ name }) => name !== early[0]?.process)?.fromMs ?? null };
+}
+
+function findNextLeader({ leaders = [] }: ClientRecord): Primaries {
+  const first = leaders.findLast(({ atMs }) => atMs < 0) ?? leaders[0];
+  if (first === undefined) return {};
+  return { successorMs: leaders.find(({ member, atMs }) => atMs > first.atMs && member !== first.member)?.atMs ?? null };
 }

@@ -124,5 +124,5 @@ export const suiteForms: ReadonlyMap<string, SuiteForm> = new Map<string, SuiteF
     { format: formatJUnit, isReport: (text) => /^<\?xml [^>]*>\n<testsuite [^>]*>\n {2}<testcase classname="lenj\.suite" /.test(text) },
   ],
   [".json", { format: formatJSON, isReport: (text) => /^\{\n {2}"suite": .*\n {2}"result": /.test(text) }],
-  [".txt", { format: formatSuiteText, isReport: (text) => /^Setting +Fault +Failover +Lost commits/.test(text) }],
+  [".txt", { format: formatSuiteText, isReport: (text) => /^Setting +Fault +Failover /.test(text) }],
 ]);

@@ -94,26 +94,33 @@ describe("a suite's table", () => {
     findings: figures.lostCommits ? ["lost"] : [],
     report: "runs/1.html",
     tookMs: 1,
-    figures: { hasWaitedForEnd: false, laterOutageMs: 0, lostCommits: 0, lossWindowMs: 0, twoPrimariesMs: 0, ...figures },
+    figures: { outage: "none", isHostBusy: false, laterOutageMs: 0, lostCommits: 0, lossWindowMs: 0, twoPrimariesMs: 0, ...figures },
   });
   const runs = [
-    ...[1_000, 9_000, 2_000].map((failoverMs) => run({ failoverMs })),
-    run({ failoverMs: 50_000, hasWaitedForEnd: true, lostCommits: 7, lossWindowMs: 400 }),
-    run({}),
+    ...[1_000, 9_000, 2_000].map((ms) => run({ failover: ms, outage: ms })),
+    run({ failover: "none", outage: "only after the fault", lostCommits: 7, lossWindowMs: 400 }),
+    run({ failover: "none", outage: "never ended", isHostBusy: true }),
   ];
 
   it("does not let a median hide a loss, or a failover that never happened", () => {
     expect(rowsOf(runs).map(({ cells }) => cells.slice(2))).toEqual([
-      ["2.0 s (1.0 to 9.0); only after the fault in 1 of 5; never in 1 of 5", "7 in 1 of 5", "0.4 s", "none", "4 PASSED, 1 FAILED"],
+      [
+        "2.0 s (1.0 to 9.0); none in 2 of 5",
+        "2.0 s (1.0 to 9.0); only after the fault in 1 of 5; never ended in 1 of 5",
+        "7 in 1 of 5",
+        "0.4 s",
+        "none",
+        "4 PASSED, 1 FAILED; busy host in 1 of 5",
+      ],
     ]);
   });
 
-  it("does not call a run without an outage an instant failover", () => {
-    expect(rowsOf([run({ failoverMs: 0 }), run({ failoverMs: 4_000 })])[0]?.cells[2]).toBe("4.0 s; no outage in 1 of 2");
+  it("does not average a run without an outage into the others", () => {
+    expect(rowsOf([run({}), run({ outage: 4_000 })])[0]?.cells[3]).toBe("4.0 s; none in 1 of 2");
   });
 
   /** A write every 100 ms, and a pause from 2 s to 6 s. */
-  function failoverOf(callAt: (atMs: number) => Partial<RequestRecord> | undefined) {
+  function cellsOf(callAt: (atMs: number) => Partial<RequestRecord> | undefined, client = {}, record = {}) {
     const faults = [{ name: "pause", fromMs: 2_000, untilMs: 6_000 }];
     const calls = Array.from({ length: 120 }, (_, index) => index * 100).flatMap((atMs) =>
       callAt(atMs) === undefined ? [] : { atMs, tookMs: 1, ...callAt(atMs) },
@@ -122,19 +129,33 @@ describe("a suite's table", () => {
       { subject: "client db (add)", calls },
       { subject: "probe other", calls: [{ atMs: 2_000, tookMs: 9_000, error: "down" }] },
     ]);
-    const verdict = { result: "PASSED", violations: [], inconclusive: [], reasons: [], impacts, faults, clients: [{}] };
-    return rowsOf([{ ...run({}), ...summarizeRun({ verdict } as never) }])[0]?.cells[2];
+    const verdict = { result: "PASSED", violations: [], inconclusive: [], reasons: [], impacts, faults, clients: [client] };
+    return rowsOf([{ ...run({}), ...summarizeRun({ verdict, record } as never) }])[0]?.cells;
   }
+  const outageOf = (callAt: Parameters<typeof cellsOf>[0]) => cellsOf(callAt)?.[3];
+  const outUntil3s = (ms: number) => (ms >= 2_000 && ms < 3_000 ? { error: "timeout" } : {});
 
-  it("does not take the end of a fault for a failover, although the answered write was sent before it", () => {
+  it.each([
+    ["an outage without a failover", outUntil3s, null, ["none", "1.0 s"]],
+    ["a failover without an outage", () => ({}), 3_500, ["1.5 s", "none"]],
+    ["a failover that waited for the end of the fault", outUntil3s, 6_100, ["only after the fault", "1.0 s"]],
+    ["a store without a primary", outUntil3s, undefined, ["-", "1.0 s"]],
+  ])("shows %s", (_, callAt, successorMs, cells) => expect(cellsOf(callAt, { successorMs })?.slice(2, 4)).toEqual(cells));
+
+  it("says that the host was busy while the clients were out", () => {
+    const verdictOf = (fromMs: number) => cellsOf(outUntil3s, {}, { blind: [{ cause: "saturation", fromMs, untilMs: 9_000 }] })?.at(-1);
+    expect([2_500, 4_000].map(verdictOf)).toEqual(["PASSED; busy host", "PASSED"]);
+  });
+
+  it("does not take the end of a fault for a recovery, although the answered write was sent before it", () => {
     const failed = { error: "timeout" };
-    expect(failoverOf((ms) => (ms < 2_000 || ms > 6_000 ? {} : ms < 5_200 ? failed : ms === 5_200 ? { tookMs: 810 } : undefined))).toBe(
+    expect(outageOf((ms) => (ms < 2_000 || ms > 6_000 ? {} : ms < 5_200 ? failed : ms === 5_200 ? { tookMs: 810 } : undefined))).toBe(
       "only after the fault",
     );
   });
 
   it("keeps an outage that the end of the fault causes apart", () => {
-    expect(failoverOf((ms) => (ms === 2_000 || (ms >= 6_000 && ms < 9_000) ? { error: "timeout" } : {}))).toBe(
+    expect(outageOf((ms) => (ms === 2_000 || (ms >= 6_000 && ms < 9_000) ? { error: "timeout" } : {}))).toBe(
       "0.1 s; 2.9 s more after the fault",
     );
   });

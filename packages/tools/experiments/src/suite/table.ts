@@ -1,5 +1,6 @@
 // The result of a suite: one row for each setting and fault. Pure.
 import { groupBy } from "@lenj/base";
+import { BlindTime } from "../judge/blind-time.js";
 import type { Verdict } from "../judge/judge.js";
 import type { ReasonCode } from "../reasons.js";
 import { isLasting, leadMs } from "../report/impacts.js";
@@ -19,13 +20,19 @@ export interface SuiteRun {
   readonly figures?: Figures;
 }
 
+/** How long something took from the start of the fault, or why it has no time. */
+type Took = number | "none" | "only after the fault" | "never ended";
+
+/** The failover and the outage are observed apart, and neither stands in for the other. */
 interface Figures {
-  /** From the fault until the load's longest outage during it has ended, and a new primary, if any, has taken a write. Absent: that never ended. */
-  readonly failoverMs?: number;
-  /** It lasted until the fault had ended. */
-  readonly hasWaitedForEnd: boolean;
+  /** Until another member was the primary or leader. Absent if the store has no such role. */
+  readonly failover?: Took;
+  /** Until the clients' longest outage that began during the fault had ended. */
+  readonly outage: Took;
   /** The longest outage that the end of the fault has caused. */
   readonly laterOutageMs: number;
+  /** A tenth or more of these times was blind. */
+  readonly isHostBusy: boolean;
   /** Absent unless the data was read back. */
   readonly lostCommits?: number;
   readonly lossWindowMs: number;
@@ -35,27 +42,30 @@ interface Figures {
 /** With these, the figures would describe a run without its fault. */
 const untested: readonly ReasonCode[] = ["no-baseline", "fault-not-injected", "fault-missed"];
 
-export function summarizeRun({ verdict }: Outcome): Pick<SuiteRun, "result" | "findings" | "figures"> {
+const latestOf = (timesMs: readonly (number | null)[]): number | undefined =>
+  timesMs.filter((atMs) => atMs !== null).sort((a, b) => b - a)[0];
+
+export function summarizeRun({ verdict, record }: Outcome): Pick<SuiteRun, "result" | "findings" | "figures"> {
   const { result, violations, inconclusive, reasons, impacts, faults, clients } = verdict;
   const findings = [...violations.map(({ text }) => text), ...inconclusive];
   // A probe or another load may be out although the store is not.
   const isOfStore = (subject: string): boolean => clients.length === 0 || (subject.startsWith("client ") && !subject.endsWith("(connect)"));
   const ofLoad = impacts.filter(({ member, subject }) => member === undefined && isOfStore(subject));
   if (ofLoad.length === 0 || (result !== "FAILED" && reasons.some(({ code }) => untested.includes(code)))) return { result, findings };
-  const failoverMs = Math.max(
-    0,
-    ...ofLoad.map(({ faultMs, servedAgainMs = faultMs }) => (servedAgainMs ?? Number.POSITIVE_INFINITY) - faultMs),
-    // Clients that still reach the old primary have no outage.
-    ...clients.flatMap(({ successorMs }) => (successorMs === undefined ? [] : successorMs - (ofLoad[0]?.faultMs ?? 0))),
-  );
-  const lasting = faults.filter((fault) => fault.earlyEnd === undefined && isLasting(fault));
+  const faultMs = ofLoad[0]?.faultMs ?? 0;
+  const lasting = faults.find((fault) => fault.fromMs === faultMs && fault.earlyEnd === undefined && isLasting(fault));
+  const tookUntil = (atMs: number): Took =>
+    lasting !== undefined && atMs >= lasting.untilMs - leadMs ? "only after the fault" : Math.max(0, atMs - faultMs);
+  const served = ofLoad.map(({ servedAgainMs }) => servedAgainMs).filter((atMs) => atMs !== undefined);
+  const successors = clients.map(({ successorMs }) => successorMs).filter((atMs) => atMs !== undefined);
+  const [servedMs, successorMs] = [latestOf(served), latestOf(successors)];
+  const endMs = Math.max(faultMs, servedMs ?? 0, successorMs ?? 0);
   const stores = clients.filter(({ model }) => model === "set" || model === "list-append");
   const overlapsMs = clients.flatMap(({ twoPrimariesMs }) => twoPrimariesMs ?? []);
   const figures: Figures = {
-    ...(Number.isFinite(failoverMs) && { failoverMs }),
-    hasWaitedForEnd: ofLoad.some(({ faultMs, servedAgainMs }) =>
-      lasting.some(({ fromMs, untilMs }) => fromMs === faultMs && (servedAgainMs ?? 0) >= untilMs - leadMs),
-    ),
+    ...(successors.length > 0 && { failover: successorMs === undefined ? "none" : tookUntil(successorMs) }),
+    outage: served.includes(null) ? "never ended" : servedMs === undefined ? "none" : tookUntil(servedMs),
+    isHostBusy: new BlindTime(record.blind).clearMs(faultMs, endMs) < 0.9 * (endMs - faultMs),
     laterOutageMs: Math.max(0, ...ofLoad.map(({ laterOutageMs = 0 }) => laterOutageMs)),
     ...(stores.length > 0 &&
       stores.every(({ isReadBack }) => isReadBack) && { lostCommits: stores.reduce((sum, one) => sum + one.lostWrites.length, 0) }),
@@ -65,7 +75,7 @@ export function summarizeRun({ verdict }: Outcome): Pick<SuiteRun, "result" | "f
   return { result, findings, figures };
 }
 
-export const columns = ["Setting", "Fault", "Failover", "Lost commits", "Loss window", "Two primaries", "Verdicts"] as const;
+export const columns = ["Setting", "Fault", "Failover", "Outage", "Lost commits", "Loss window", "Two primaries", "Verdicts"] as const;
 
 export interface Row {
   readonly cells: readonly string[];
@@ -81,6 +91,9 @@ function formatSpread(values: readonly number[], format: (value: number) => stri
   return `${format(Math.round(middle))}${unit}${least === most ? "" : ` (${least} to ${most})`}`;
 }
 
+/** Less would be printed as 0.0 s. */
+const shownMsMin = 50;
+
 const formatTimes = (valuesMs: readonly number[]): string => formatSpread(valuesMs, (ms) => (ms / 1_000).toFixed(1), " s");
 
 export function rowsOf(all: readonly SuiteRun[]): Row[] {
@@ -90,7 +103,16 @@ export function rowsOf(all: readonly SuiteRun[]): Row[] {
       some.length === 0 ? "" : some.length === runs.length ? text : `${text} in ${some.length} of ${runs.length}`;
     const join = (...parts: string[]): string => parts.filter(Boolean).join("; ") || "-";
     const [lost, overlaps] = [figures.flatMap((one) => one.lostCommits ?? []), figures.flatMap((one) => one.twoPrimariesMs ?? [])];
-    const later = figures.flatMap(({ laterOutageMs }) => laterOutageMs || []);
+    const later = figures.flatMap(({ laterOutageMs }) => (laterOutageMs < shownMsMin ? [] : laterOutageMs));
+    const ofTook = (all: readonly Took[]): string[] => [
+      formatTimes(all.filter((one) => typeof one === "number")),
+      ...[
+        ...groupBy(
+          all.filter((one) => typeof one === "string"),
+          String,
+        ),
+      ].map(([text, some]) => count(text, some)),
+    ];
     const ofHarm = (values: readonly number[], format: (some: readonly number[]) => string): string => {
       const harmful = values.filter((value) => value > 0);
       return values.length > 0 && harmful.length === 0 ? count("none", values) : count(format(harmful), harmful);
@@ -98,28 +120,20 @@ export function rowsOf(all: readonly SuiteRun[]): Row[] {
     const cells = [
       runs[0]?.setting || "-",
       runs[0]?.fault ?? "",
-      join(
-        formatTimes(figures.flatMap(({ failoverMs, hasWaitedForEnd }) => (hasWaitedForEnd ? [] : failoverMs || []))),
-        count(
-          "no outage",
-          figures.filter(({ failoverMs }) => failoverMs === 0),
-        ),
-        count(
-          "only after the fault",
-          figures.filter(({ hasWaitedForEnd }) => hasWaitedForEnd),
-        ),
-        count(
-          "never",
-          figures.filter(({ failoverMs }) => failoverMs === undefined),
-        ),
-        count(`${formatTimes(later)} more after the fault`, later),
-      ),
+      join(...ofTook(figures.flatMap(({ failover }) => failover ?? []))),
+      join(...ofTook(figures.map(({ outage }) => outage)), count(`${formatTimes(later)} more after the fault`, later)),
       join(ofHarm(lost, (some) => formatSpread(some, String))),
       join(formatTimes(figures.flatMap(({ lostCommits, lossWindowMs }) => (lostCommits ? lossWindowMs : [])))),
       join(ofHarm(overlaps, formatTimes)),
-      [...groupBy(runs, ({ result }) => result)]
-        .map(([result, { length }]) => (runs.length === 1 ? result : `${length} ${result}`))
-        .join(", "),
+      join(
+        [...groupBy(runs, ({ result }) => result)]
+          .map(([result, { length }]) => (runs.length === 1 ? result : `${length} ${result}`))
+          .join(", "),
+        count(
+          "busy host",
+          figures.filter(({ isHostBusy }) => isHostBusy),
+        ),
+      ),
     ];
     return { cells, runs };
   });

@@ -2,6 +2,7 @@
 
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { attempt, pollUntil, SystemClock } from "@lenj/base";
+import type { FaultParameters } from "@lenj/faults";
 import { matchesWildcard } from "@lenj/faults/effects/wildcard";
 import { LabError } from "../../../../api/errors.js";
 import { areStopped } from "../../../../host/drivers/process-tree.js";
@@ -10,6 +11,7 @@ import type { Undo } from "./undo.js";
 const confirmMsMax = 30_000;
 const pollMs = 5;
 const nameLengthMax = 15;
+const shownMax = 5;
 
 /** Waits for a fault to take effect. */
 export async function confirm(what: string, isDone: () => boolean | Promise<boolean>): Promise<void> {
@@ -71,17 +73,39 @@ export class MainProcess {
   }
 }
 
-/** The oldest of `pids`, which are oldest first, that has this name or whose command line matches. Throws LabError, with their names. */
-export function findProcess(pids: readonly number[], pattern: string): { readonly pid: number; readonly isAlive: () => boolean } {
+export interface FoundProcess {
+  readonly pid: number;
+  readonly isAlive: () => boolean;
+}
+
+/**
+ * Those of `pids` that have this name or whose command line matches, oldest first. Throws LabError if there is none, or several and no
+ * `match`: a wrapper often has its child's command line, and a fault on the wrong one would show nothing.
+ */
+export function findProcesses(pids: readonly number[], pattern: string, match: FaultParameters<"pause">["match"]): FoundProcess[] {
   const commandOf = (pid: number): string => attempt(() => readFileSync(`/proc/${pid}/cmdline`, "utf8").replaceAll("\0", " ").trim()) ?? "";
-  // The kernel keeps only the start of a name.
-  const pid = pids.find((one) => statusField(one, "Name") === pattern.slice(0, nameLengthMax) || matchesWildcard(pattern, commandOf(one)));
-  if (pid === undefined) {
+  const found = pids
+    // The kernel keeps only the start of a name.
+    .filter((pid) => statusField(pid, "Name") === pattern.slice(0, nameLengthMax) || matchesWildcard(pattern, commandOf(pid)))
+    .map((pid) => ({ pid, startTime: startTimeOf(`/proc/${pid}`) ?? -1 }))
+    .filter(({ startTime }) => startTime >= 0)
+    .sort((a, b) => a.startTime - b.startTime || a.pid - b.pid);
+  if (found.length === 0) {
     const names = new Set(pids.flatMap((one) => statusField(one, "Name") ?? []));
     throw new LabError("NOT_FOUND", `No process matches ${JSON.stringify(pattern)}. Those that run are ${[...names].join(", ")}.`);
   }
-  const startTime = startTimeOf(`/proc/${pid}`);
-  return { pid, isAlive: () => startTime !== undefined && startTimeOf(`/proc/${pid}`) === startTime };
+  if (found.length > 1 && match === undefined) {
+    const shown = found
+      .slice(0, shownMax)
+      .map(({ pid }) => `PID ${statusField(pid, "NSpid")?.split(/\s+/).at(-1)} (${commandOf(pid).slice(0, 80)})`);
+    const remedy = "Narrow the pattern, or set `match` to oldest, newest or all";
+    throw new LabError(
+      "FAILED_PRECONDITION",
+      `${found.length} processes match ${JSON.stringify(pattern)}, such as ${shown.join(", ")}. ${remedy}.`,
+    );
+  }
+  const chosen = match === "oldest" ? found.slice(0, 1) : match === "newest" ? found.slice(-1) : found;
+  return chosen.map(({ pid, startTime }) => ({ pid, isAlive: () => startTimeOf(`/proc/${pid}`) === startTime }));
 }
 
 export const sendSignal = (pid: number, signal: NodeJS.Signals): void => void attempt(() => process.kill(pid, signal));

@@ -4,13 +4,14 @@ import { randomUUID } from "node:crypto";
 import { mkdirSync, rmdirSync, rmSync, writeFileSync } from "node:fs";
 import { attempt, ignoring, messageOf } from "@lenj/base";
 import { type DeleteOptions, isConflict, isNotFound, resources } from "@lenj/client";
+import type { FaultParameters } from "@lenj/faults";
 import { holdDirectoryOf, killsDirectoryOf } from "@lenj/kubelet/holds";
 import { LabError } from "../../../../api/errors.js";
 import { areStopped } from "../../../../host/drivers/process-tree.js";
 import { checkDamage, prepareDamage } from "./damage.js";
 import { followContainers } from "./follow-containers.js";
 import type { PodInjector } from "./pod-faults.js";
-import { confirm, findProcess, sendSignal, stopProcesses } from "./processes.js";
+import { confirm, type FoundProcess, findProcesses, sendSignal, stopProcesses } from "./processes.js";
 import { callMsMax, type RunningContainer, type RunningPod } from "./running-pod.js";
 import type { Undo } from "./undo.js";
 
@@ -19,12 +20,15 @@ const runningPollsMax = 2;
 
 const haveExited = (containers: readonly RunningContainer[]): boolean => containers.every(({ main }) => !main.isAlive);
 
-async function processOf(pod: RunningPod, container: string | undefined, pattern: string): Promise<ReturnType<typeof findProcess>> {
-  return findProcess(
-    (await pod.requireContainers(container)).flatMap(({ main }) => main.pids()),
-    pattern,
-  );
+/** Undefined if the fault is about whole containers. */
+async function processesOf(pod: RunningPod, { container, process, match }: FaultParameters<"pause">): Promise<FoundProcess[] | undefined> {
+  if (process === undefined && match !== undefined) throw new LabError("INVALID_ARGUMENT", "`match` needs `process`");
+  if (process === undefined) return undefined;
+  const pids = (await pod.requireContainers(container)).flatMap(({ main }) => main.pids());
+  return findProcesses(pids, process, match);
 }
+
+const areGone = (processes: readonly FoundProcess[]): boolean => !processes.some(({ isAlive }) => isAlive());
 
 /** Stops the processes until `own` is undone. `undo` ends if somebody resumes them. */
 async function keepStopped(list: () => readonly number[], what: string, own: Undo, undo: Undo): Promise<void> {
@@ -42,11 +46,11 @@ export const kill: PodInjector<"kill"> = {
   },
   async start(fault, pod, undo) {
     const { signal = "SIGKILL", hold = false, deletePod = false, container } = fault;
-    if (fault.process !== undefined) {
-      const { pid, isAlive } = await processOf(pod, container, fault.process);
+    const processes = await processesOf(pod, fault);
+    if (processes !== undefined) {
       undo.signalledMs = performance.now();
-      sendSignal(pid, signal);
-      if (signal === "SIGKILL") await confirm("the process to exit after SIGKILL", () => !isAlive());
+      for (const { pid } of processes) sendSignal(pid, signal);
+      if (signal === "SIGKILL") await confirm("the process to exit after SIGKILL", () => areGone(processes));
       return;
     }
     const send = (containers: readonly RunningContainer[]): void => {
@@ -89,11 +93,12 @@ export const kill: PodInjector<"kill"> = {
 };
 
 export const pause: PodInjector<"pause"> = {
-  async start({ container, process: pattern }, pod, undo) {
-    if (pattern !== undefined) {
-      const { pid, isAlive } = await processOf(pod, container, pattern);
-      undo.endsWhen(() => !isAlive(), `its process ${pattern} has exited`);
-      return await keepStopped(() => [pid], `process ${pattern}`, undo, undo);
+  async start(fault, pod, undo) {
+    const { container, process: pattern } = fault;
+    const processes = await processesOf(pod, fault);
+    if (processes !== undefined) {
+      undo.endsWhen(() => areGone(processes), `its process ${pattern} has exited`);
+      return await keepStopped(() => processes.map(({ pid }) => pid), `process ${pattern}`, undo, undo);
     }
     await followContainers(pod, container, undo, async ({ name, main }, own) => {
       // A successor is not paused: the fault is over by then.
