@@ -21,6 +21,7 @@ const changes = {
   deviceSearchTimeoutIsAnError: "1.36",
   autoscalerMessagesAreReworded: "1.37",
   cronJobsFindJobsByUID: "1.37",
+  everyDeviceIsDistinct: "1.37",
   recreateFollowsEveryPod: "1.37",
   newAutoscalersStartAtOnce: "1.37",
   onDeleteUpdatesComplete: "1.37",

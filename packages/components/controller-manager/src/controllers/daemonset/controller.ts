@@ -1,7 +1,7 @@
 // DaemonSet controller: a pod on every node that fits.
 import { compileLabelSelector, type Selector, semanticEqual } from "@lenj/apimachinery";
 import { objectName, resources } from "@lenj/client";
-import { controllerOf, isPodFinished } from "@lenj/client/object-state";
+import { controllerOf } from "@lenj/client/object-state";
 import { defineController, itself, watch } from "@lenj/controller-runtime";
 import type { appsv1, corev1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
@@ -31,9 +31,7 @@ export function createDaemonSetController(context: ControllerContext): Controlle
     const name = metadata?.name ?? "";
     const node = nodes.lister.getByKey(name);
     if (node === undefined) return [];
-    // One that has ended waits to be replaced.
-    const living = podsOn(name).filter((pod) => !isPodFinished(pod));
-    const served = new Set(living.map((pod) => controllerOf(pod)?.uid));
+    const served = new Set(podsOn(name).map((pod) => controllerOf(pod)?.uid));
     return sets.lister
       .list()
       .filter((set) => {

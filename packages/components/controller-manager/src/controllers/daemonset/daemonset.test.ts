@@ -238,7 +238,7 @@ describe("DaemonSet controller", () => {
     await cluster.close();
   });
 
-  it("replaces what failed on a node that was gone meanwhile", async () => {
+  it("leaves what failed on a node that was gone meanwhile until its next sync, as upstream", async () => {
     const cluster = await start(daemonSet({ nodeName: "a" }));
     const name = pods(cluster)[0]?.metadata?.name ?? "";
     // The controller learns of the failure when the node is not there.
@@ -252,6 +252,9 @@ describe("DaemonSet controller", () => {
     await cluster.pass(10_000);
     expect(pods(cluster).map(({ metadata }) => metadata?.name)).toEqual([name]);
     await cluster.client.create(resources.nodes, node("a"));
+    await cluster.pass(10_000);
+    expect(pods(cluster).map(({ metadata }) => metadata?.name)).toEqual([name]);
+    await cluster.client.patch(resources.daemonSets, key, { type: "merge", body: { metadata: { annotations: { a: "b" } } } });
     await cluster.pass(10_000);
     expect(pods(cluster).map(({ metadata }) => metadata?.name)).not.toContain(name);
     expect(pods(cluster).map(nodeOf)).toEqual(["a"]);

@@ -8,3 +8,10 @@ it("orders subsets as upstream's RepackSubsets does", () => {
   }));
   expect(repackSubsets(subsets).map(({ ports }) => ports?.[0]?.port)).toEqual([2, 6, 5, 1, 4, 3]);
 });
+
+it("describes an address by its first entry, at every port", () => {
+  const subsetOf = (hostname: string, port: number) => ({ addresses: [{ ip: "192.0.2.1", hostname }], ports: [{ port }] });
+  expect(repackSubsets([subsetOf("first", 81), subsetOf("second", 80)]).flatMap(({ addresses }) => addresses)).toEqual([
+    { ip: "192.0.2.1", hostname: "first" },
+  ]);
+});

@@ -17,13 +17,14 @@ const byKey = <T>(map: ReadonlyMap<string, T>): [string, T][] => [...map].sort((
 /** Addresses are sorted by the text of their IP, and then by their target's UID. */
 export function repackSubsets(subsets: readonly corev1.EndpointSubset[]): corev1.EndpointSubset[] {
   const byPort = new Map<string, { port: corev1.EndpointPort | undefined; members: Map<string, Member> }>();
+  // Of two entries for one address, the first stands for it at every port.
+  const firsts = new Map<string, corev1.EndpointAddress>();
   for (const { addresses = [], notReadyAddresses = [], ports = [] } of subsets)
     for (const port of ports.length === 0 ? [undefined] : ports) {
       const { members } = getOrInsert(byPort, canonicalJSON(port ?? null), () => ({ port, members: new Map<string, Member>() }));
       const add = (address: corev1.EndpointAddress, isReady: boolean): void => {
         const key = `${address.ip} ${address.targetRef?.uid ?? ""}`;
-        const known = members.get(key);
-        members.set(key, { address: known?.address ?? address, isReady: isReady && known?.isReady !== false });
+        members.set(key, { address: getOrInsert(firsts, key, () => address), isReady: isReady && members.get(key)?.isReady !== false });
       };
       for (const address of addresses) add(address, true);
       for (const address of notReadyAddresses) add(address, false);

@@ -1,3 +1,4 @@
+import type { Emulation } from "@lenj/component-base/emulation";
 import type { resourcev1 } from "@lenj/proto/k8s";
 import { allocateDevices } from "./allocator.js";
 import { isReadyToBind } from "./binding-conditions.js";
@@ -34,10 +35,12 @@ function allocate(
   used: readonly string[] = [],
   slices = [slice],
   others: readonly (resourcev1.AllocationResult | undefined)[] = [],
+  release = "1.36",
 ) {
   const uses = [...used.map((device) => ({ device })), ...others.flatMap(usesOf)];
   const found = allocateDevices({
     nodeName: "n1",
+    emulation: { release, gates: {} } as Emulation,
     stepsMax: 1_000,
     shared: new SharedResources(slices, uses),
     claims: [{ metadata: { name: "c", namespace: "shop" }, spec: { devices } }],
@@ -80,6 +83,11 @@ it("looks on until constraints hold, over several requests", () => {
     "a",
     "c",
   ]);
+});
+
+it("compares a distinct attribute only with each request's latest device, until 1.37", () => {
+  const claim = { requests: [exactly({ count: 2 }), exactly({}, "s")], constraints: [{ distinctAttribute: `${driver}/board` }] };
+  expect(["1.36", "1.37"].map((release) => names(allocate(claim, [], [slice], [], release)))).toEqual([["a", "c", "b"], undefined]);
 });
 
 it("gives no device twice, but to those who look after it", () => {

@@ -6,7 +6,9 @@
 
 import { tolerates } from "@lenj/api/node-selection";
 import { createHash } from "@lenj/base/hash";
+import type { Emulation } from "@lenj/component-base/emulation";
 import type { corev1, resourcev1 } from "@lenj/proto/k8s";
+import { Constraints } from "./constraints.js";
 import { type DeviceChoice, type NodeInventory, placeOf } from "./inventory.js";
 import { type Alternative, alternativesOf, devicesMax, subjectOf, type Wanted } from "./requests.js";
 import type { Capacity, SharedResources, Taken } from "./shared-resources.js";
@@ -24,6 +26,7 @@ export interface AllocationInput {
   readonly deviceClass: (name: string) => resourcev1.DeviceClass | undefined;
   isInUse(device: string): boolean;
   readonly shared: SharedResources;
+  readonly emulation?: Emulation | undefined;
   /** A search that has tried this many devices throws a SearchTimeout. */
   readonly stepsMax: number;
 }
@@ -32,6 +35,7 @@ export interface AllocationInput {
 export function allocateDevices(input: AllocationInput): resourcev1.AllocationResult[] | undefined {
   const { claims } = input;
   const chosen: Chosen[] = [];
+  const constraints = new Constraints(input.emulation);
   let steps = 0;
   const alternatives = new Map(claims.map((claim) => [claim, alternativesOf(claim, input)]));
   const serve = (claimAt: number, requestAt: number): boolean => {
@@ -60,17 +64,19 @@ export function allocateDevices(input: AllocationInput): resourcev1.AllocationRe
       const choice = candidates[at] as DeviceChoice;
       const tried = { ...alternative, claim, choice };
       if (!isFree(tried, chosen, input) || !alternative.selects(choice) || !isTolerated(choice, wanted)) continue;
-      if (!keepsConstraints(tried, chosen)) {
+      const capacity = input.shared.offer(choice, wanted.capacity, chosen);
+      if (capacity === undefined) continue;
+      const release = constraints.add(claim, alternative.name, choice);
+      if (release === undefined) {
         if (wanted.allocationMode !== "All") continue;
         throw new Error(
           `${subjectOf(claim, alternative)}: cannot add device ${choice.id} because a claim constraint would not be satisfied`,
         );
       }
-      const capacity = input.shared.offer(choice, wanted.capacity, chosen);
-      if (capacity === undefined) continue;
       chosen.push({ ...tried, capacity });
       if (choose(claim, alternative, { from: at + 1, left: left - 1, onDone })) return true;
       chosen.pop();
+      release();
     }
     return false;
   };
@@ -97,26 +103,6 @@ function isFree(one: Omit<Chosen, "capacity">, chosen: readonly Chosen[], { isIn
   const others = chosen.filter(({ choice }) => choice.id === one.choice.id);
   if (isAdmin(one)) return !others.some(({ claim }) => claim === one.claim);
   return !isInUse(one.choice.id) && others.length === 0;
-}
-
-function keepsConstraints(one: Omit<Chosen, "capacity">, chosen: readonly Chosen[]): boolean {
-  return (one.claim.spec?.devices?.constraints ?? []).every(({ requests = [], matchAttribute, distinctAttribute }) => {
-    const concerns = ({ name }: Alternative): boolean =>
-      requests.length === 0 || requests.includes(name) || requests.includes(name.split("/")[0] ?? "");
-    if (!concerns(one)) return true;
-    const attribute = matchAttribute ?? distinctAttribute ?? "";
-    const own = attributeOf(one.choice, attribute);
-    if (own === undefined) return false;
-    return chosen
-      .filter((other) => other.claim === one.claim && concerns(other))
-      .every((other) => (attributeOf(other.choice, attribute) === own) === (matchAttribute !== undefined));
-  });
-}
-
-/** As text that tells kinds apart; an attribute without a domain belongs to the driver's. */
-function attributeOf({ driver, device: { attributes = {} } }: DeviceChoice, name: string): string | undefined {
-  const found = attributes[name] ?? (name.startsWith(`${driver}/`) ? attributes[name.slice(driver.length + 1)] : undefined);
-  return found === undefined ? undefined : JSON.stringify(found);
 }
 
 function resultOf(claim: resourcev1.ResourceClaim, chosen: readonly Chosen[], nodeName: string): resourcev1.AllocationResult {

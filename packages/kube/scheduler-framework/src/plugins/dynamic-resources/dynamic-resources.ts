@@ -150,6 +150,7 @@ function allocationsOn(node: NodeInfo, state: State): readonly resourcev1.Alloca
     nodeName: node.name,
     shared: state.shared,
     stepsMax: state.stepsMax,
+    emulation: state.emulation,
     inventory: inventoryOf(node, devices.slices()),
     deviceClass: (name) => devices.deviceClass(name),
     isInUse: (device) => devices.isInUse(device),
