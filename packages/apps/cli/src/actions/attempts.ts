@@ -1,9 +1,11 @@
 // Runs an experiment again and again from the same state, on a fork of the lab. See fork-keeper.ts.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { SystemClock } from "@lenj/base";
 import { resources } from "@lenj/client";
 import type { LoadedExperiment } from "@lenj/experiments/drivers/experiment-file";
 import { loopbackPortsOf } from "@lenj/experiments/run/loopback-ports";
+import { awaitHealthy, listHealthy } from "@lenj/experiments/run/starting-state";
 import { findForkObstacle } from "@lenj/lab/backends";
 import { forkOriginVariable, type Lab, readOwnLab, readStatus } from "@lenj/lab/drivers";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -20,24 +22,38 @@ export interface Attempts {
 }
 
 interface AttemptsOptions extends Pick<LoadedExperiment, "experiment"> {
-  /** Without a fork: on the lab itself, or on an in-process cluster for each attempt. */
-  readonly isInPlace: boolean;
+  /** Each attempt has a cluster of its own. */
+  readonly isInProcess: boolean;
+  /** They run on the lab itself, without a fork. */
+  readonly isInPlace?: boolean | undefined;
   /** A sentence for the user of a lab that has no fork. */
   readonly alternative?: string;
 }
 
 /** Throws Error if attempts on a fork could affect the lab in `state`. */
 export async function withAttempts<T>(
-  { experiment, isInPlace, alternative = "" }: AttemptsOptions,
+  { experiment, isInProcess, isInPlace, alternative = "" }: AttemptsOptions,
   state: string,
   work: (attempts: Attempts) => Promise<T>,
 ): Promise<T> {
-  if (isInPlace) return await interruptibly((signal) => work({ prepare: async () => state, signal }));
+  if (isInProcess) return await interruptibly((signal) => work({ prepare: async () => state, signal }));
   const lab = readOwnLab(state);
-  const obstacle = findForkObstacle(lab) ?? (await findPortObstacle(lab, loopbackPortsOf(experiment)));
+  await readStatus(lab); // It must be running.
+  const obstacle = isInPlace ? undefined : (findForkObstacle(lab) ?? (await findPortObstacle(lab, loopbackPortsOf(experiment))));
   if (obstacle !== undefined)
     throw new Error(`Cannot run the attempts on a fork of the lab in ${lab.paths.state}: ${obstacle}. ${alternative}`.trim());
-  return await interruptibly((signal) => onFork(lab, signal, work));
+  const clock = new SystemClock();
+  const healthy = await withApiClient(lab, (client) => listHealthy({ client, clock }));
+  const workOn = ({ prepare, signal }: Attempts): Promise<T> => {
+    const wait = { withinMs: experiment.readyWithinMs, signal, onWait: (text: string) => say(`Waiting: ${text}`) };
+    const prepareHealthy = async (): Promise<string> => {
+      const own = await prepare();
+      await withApiClient(readOwnLab(own), (client) => awaitHealthy(healthy, { client, clock }, wait));
+      return own;
+    };
+    return work({ prepare: prepareHealthy, signal });
+  };
+  return await interruptibly((signal) => (isInPlace ? workOn({ prepare: async () => state, signal }) : onFork(lab, signal, workOn)));
 }
 
 async function onFork<T>(lab: Lab, signal: AbortSignal, work: (attempts: Attempts) => Promise<T>): Promise<T> {
@@ -74,7 +90,6 @@ async function onFork<T>(lab: Lab, signal: AbortSignal, work: (attempts: Attempt
 
 /** The fork cannot have these ports. That of the registry is not counted, because it is also a part of image names, which every lab resolves. */
 async function findPortObstacle(lab: Lab, used: readonly number[]): Promise<string | undefined> {
-  await readStatus(lab); // It must be running.
   if (used.length === 0) return undefined;
   const { ports, published = [], kind } = lab.config;
   const services = await withApiClient(lab, (client) => client.list<corev1.Service>(resources.services));

@@ -30,7 +30,7 @@ interface Exploration {
 export async function explore(name: string, options: ExploreOptions): Promise<number> {
   const loaded = loadExperiment(name);
   checkOutputs(loaded, options);
-  return await withAttempts({ ...loaded, isInPlace: options.backend === "in-process" }, options.state, async (attempts) => {
+  return await withAttempts({ ...loaded, isInProcess: options.backend === "in-process" }, options.state, async (attempts) => {
     const { failed, passed, undecided, notChecked } = await findFailure(loaded, options, attempts);
     if (failed === undefined) {
       for (const { text, runs } of countGaps(notChecked)) say(`not checked in ${plural(runs, "run")}: ${text}`);

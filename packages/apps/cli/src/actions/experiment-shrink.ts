@@ -52,9 +52,7 @@ export async function shrink(path: string, options: ShrinkOptions): Promise<numb
   if (!existsSync(run.directory)) throw new Error(`Cannot shrink ${path}: its directory ${run.directory} does not exist`);
   checkOutputs(run, options);
   writeReports(outcome, options);
-  return await withAttempts({ experiment: run.experiment, isInPlace: run.isInProcess }, options.state, (attempts) =>
-    search(run, violation.check, options, attempts),
-  );
+  return await withAttempts(run, options.state, (attempts) => search(run, violation.check, options, attempts));
 }
 
 /** Resolves as `shrink` does. */

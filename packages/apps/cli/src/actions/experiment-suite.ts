@@ -53,7 +53,7 @@ export async function runSuite(name: string, options: SuiteOptions): Promise<num
   try {
     const { experiment } = (cases[0] as Case).loaded;
     await withAttempts(
-      { experiment, isInPlace: options.inPlace === true, alternative: "Or run the suite on this lab, with --in-place." },
+      { experiment, isInProcess: false, isInPlace: options.inPlace, alternative: "Or run the suite on this lab, with --in-place." },
       options.state,
       async (attempts) => {
         mkdirSync(output, { recursive: true });

@@ -23,7 +23,7 @@ const retryMsMax = 10_000;
 export const startMsMax = 120_000;
 export const listTimeoutMs = 10_000;
 
-export async function listWorkloads({ client, clock }: RunPorts, namespace?: string): Promise<WorkloadObjects> {
+export async function listWorkloads({ client, clock }: Pick<RunPorts, "client" | "clock">, namespace?: string): Promise<WorkloadObjects> {
   const list = async <T extends KubeObject>(resource: TypedResource<T>, scope = namespace ? { namespace } : {}): Promise<T[]> =>
     (await withDeadline(clock, listTimeoutMs, (signal) => client.list<T>(resource, { ...scope, signal }))).items;
   const [deployments, statefulSets, daemonSets, sets, controllers, namespaces, pods] = await Promise.all([

@@ -22,6 +22,9 @@ const resultOf = ({ runs, planned }: SuiteOutcome): SuiteRun["result"] => result
 const describeProgress = ({ runs, planned }: SuiteOutcome): string =>
   runs.length === planned ? "" : ` (${runs.length} of ${planned} runs)`;
 
+const notCheckedIn = (runs: readonly SuiteRun[]): string[] =>
+  [...new Set(runs.flatMap(({ notChecked = [] }) => notChecked))].map((text) => `Not checked: ${text}`);
+
 export function formatSuiteText(outcome: SuiteOutcome, locate: (path: string) => string): string {
   const rows = rowsOf(outcome.runs);
   const table = [columns, ...rows.map(({ cells }) => cells)];
@@ -43,6 +46,7 @@ export function formatSuiteText(outcome: SuiteOutcome, locate: (path: string) =>
       ]),
     ),
     "",
+    ...notCheckedIn(outcome.runs),
     `${resultOf(outcome)}: ${outcome.name}${describeProgress(outcome)}`,
   ];
   return lines.map((line) => `${line}\n`).join("");
@@ -69,6 +73,9 @@ ${style}</style>
 <table><tr>${[...columns, "Runs"].map((title) => `<th>${title}</th>`).join("")}</tr>
 ${rows.join("\n")}</table>
 <p class="note">Each figure is a median, with the range in parentheses.</p>
+${notCheckedIn(outcome.runs)
+  .map((text) => `<p class="note">${escapeXML(text)}</p>`)
+  .join("\n")}
 ${findings.length === 0 ? "" : `<h2>Findings</h2>\n<ul>\n${findings.join("\n")}</ul>`}
 </html>
 `;
@@ -82,6 +89,7 @@ function formatJUnit(outcome: SuiteOutcome, locate: (path: string) => string): s
     const tag = result === "FAILED" ? "failure" : "error";
     const output = [
       ...columns.map((title, column) => `${title}: ${cells[column]}`),
+      ...notCheckedIn(runs),
       ...runs.flatMap(({ report }) => (report ? locate(report) : [])),
     ];
     const problem = `<${tag} type="${result}" message="${escapeXML(findings[0] ?? "")}">${escapeXML(findings.join("\n"))}</${tag}>`;

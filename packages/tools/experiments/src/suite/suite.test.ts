@@ -93,12 +93,22 @@ describe("a suite's table", () => {
     result: figures.lostCommits ? "FAILED" : "PASSED",
     findings: figures.lostCommits ? ["lost"] : [],
     report: "runs/1.html",
+    notChecked: ["recovery of db"],
     tookMs: 1,
-    figures: { outage: "none", isHostBusy: false, laterOutageMs: 0, lostCommits: 0, lossWindowMs: 0, twoPrimariesMs: 0, ...figures },
+    figures: {
+      outage: "none",
+      hasWaitedForEnd: false,
+      isHostBusy: false,
+      laterOutageMs: 0,
+      lostCommits: 0,
+      lossWindowMs: 0,
+      twoPrimariesMs: 0,
+      ...figures,
+    },
   });
   const runs = [
     ...[1_000, 9_000, 2_000].map((ms) => run({ failover: ms, outage: ms })),
-    run({ failover: "none", outage: "only after the fault", lostCommits: 7, lossWindowMs: 400 }),
+    run({ failover: "none", outage: 50_000, hasWaitedForEnd: true, lostCommits: 7, lossWindowMs: 400 }),
     run({ failover: "none", outage: "never ended", isHostBusy: true }),
   ];
 
@@ -106,7 +116,7 @@ describe("a suite's table", () => {
     expect(rowsOf(runs).map(({ cells }) => cells.slice(2))).toEqual([
       [
         "2.0 s (1.0 to 9.0); none in 2 of 5",
-        "2.0 s (1.0 to 9.0); only after the fault in 1 of 5; never ended in 1 of 5",
+        "5.5 s (1.0 to 50.0); never ended in 1 of 5; until the fault ended in 1 of 5",
         "7 in 1 of 5",
         "0.4 s",
         "none",
@@ -150,7 +160,7 @@ describe("a suite's table", () => {
   it("does not take the end of a fault for a recovery, although the answered write was sent before it", () => {
     const failed = { error: "timeout" };
     expect(outageOf((ms) => (ms < 2_000 || ms > 6_000 ? {} : ms < 5_200 ? failed : ms === 5_200 ? { tookMs: 810 } : undefined))).toBe(
-      "only after the fault",
+      "4.0 s; until the fault ended",
     );
   });
 
@@ -162,6 +172,7 @@ describe("a suite's table", () => {
 
   it.each([...suiteForms])("is recognized in its own %s report", (extension, { format, isReport }) => {
     for (const some of [runs, []]) expect(isReport(format({ name: "db", runs: some, planned: 5 }, String, ""))).toBe(true);
+    expect(format({ name: "db", runs, planned: 5 }, String, "")).toContain("recovery of db");
     expect(format({ name: "db", runs, planned: 5 }, String, "").includes("<b>")).toBe([".json", ".txt"].includes(extension));
   });
 

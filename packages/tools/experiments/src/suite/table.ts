@@ -12,6 +12,7 @@ export interface SuiteRun {
   readonly result: Verdict["result"] | "ERROR";
   /** Its violations, or why it is inconclusive. */
   readonly findings: readonly string[];
+  readonly notChecked?: readonly string[];
   /** The paths of its report and of the saved run. Absent after an ERROR. */
   readonly report?: string;
   readonly saved?: string;
@@ -20,15 +21,13 @@ export interface SuiteRun {
   readonly figures?: Figures;
 }
 
-/** How long something took from the start of the fault, or why it has no time. */
-type Took = number | "none" | "only after the fault" | "never ended";
-
-/** The failover and the outage are observed apart, and neither stands in for the other. */
+/** The failover and the outage are observed apart, and neither stands in for the other. Both count from the start of the fault. */
 interface Figures {
   /** Until another member was the primary or leader. Absent if the store has no such role. */
-  readonly failover?: Took;
+  readonly failover?: number | "none" | "only after the fault";
   /** Until the clients' longest outage that began during the fault had ended. */
-  readonly outage: Took;
+  readonly outage: number | "none" | "never ended";
+  readonly hasWaitedForEnd: boolean;
   /** The longest outage that the end of the fault has caused. */
   readonly laterOutageMs: number;
   /** A tenth or more of these times was blind. */
@@ -45,17 +44,18 @@ const untested: readonly ReasonCode[] = ["no-baseline", "fault-not-injected", "f
 const latestOf = (timesMs: readonly (number | null)[]): number | undefined =>
   timesMs.filter((atMs) => atMs !== null).sort((a, b) => b - a)[0];
 
-export function summarizeRun({ verdict, record }: Outcome): Pick<SuiteRun, "result" | "findings" | "figures"> {
-  const { result, violations, inconclusive, reasons, impacts, faults, clients } = verdict;
+export function summarizeRun({ verdict, record }: Outcome): Pick<SuiteRun, "result" | "findings" | "notChecked" | "figures"> {
+  const { result, violations, inconclusive, reasons, notChecked, impacts, faults, clients } = verdict;
   const findings = [...violations.map(({ text }) => text), ...inconclusive];
   // A probe or another load may be out although the store is not.
   const isOfStore = (subject: string): boolean => clients.length === 0 || (subject.startsWith("client ") && !subject.endsWith("(connect)"));
   const ofLoad = impacts.filter(({ member, subject }) => member === undefined && isOfStore(subject));
-  if (ofLoad.length === 0 || (result !== "FAILED" && reasons.some(({ code }) => untested.includes(code)))) return { result, findings };
+  if (ofLoad.length === 0 || (result !== "FAILED" && reasons.some(({ code }) => untested.includes(code))))
+    return { result, findings, notChecked };
   const faultMs = ofLoad[0]?.faultMs ?? 0;
   const lasting = faults.find((fault) => fault.fromMs === faultMs && fault.earlyEnd === undefined && isLasting(fault));
-  const tookUntil = (atMs: number): Took =>
-    lasting !== undefined && atMs >= lasting.untilMs - leadMs ? "only after the fault" : Math.max(0, atMs - faultMs);
+  const isAtEnd = (atMs = 0): boolean => lasting !== undefined && atMs >= lasting.untilMs - leadMs;
+  const tookUntil = (atMs: number | undefined): number | "none" => (atMs === undefined ? "none" : Math.max(0, atMs - faultMs));
   const served = ofLoad.map(({ servedAgainMs }) => servedAgainMs).filter((atMs) => atMs !== undefined);
   const successors = clients.map(({ successorMs }) => successorMs).filter((atMs) => atMs !== undefined);
   const [servedMs, successorMs] = [latestOf(served), latestOf(successors)];
@@ -63,8 +63,9 @@ export function summarizeRun({ verdict, record }: Outcome): Pick<SuiteRun, "resu
   const stores = clients.filter(({ model }) => model === "set" || model === "list-append");
   const overlapsMs = clients.flatMap(({ twoPrimariesMs }) => twoPrimariesMs ?? []);
   const figures: Figures = {
-    ...(successors.length > 0 && { failover: successorMs === undefined ? "none" : tookUntil(successorMs) }),
-    outage: served.includes(null) ? "never ended" : servedMs === undefined ? "none" : tookUntil(servedMs),
+    ...(successors.length > 0 && { failover: isAtEnd(successorMs) ? "only after the fault" : tookUntil(successorMs) }),
+    outage: served.includes(null) ? "never ended" : tookUntil(servedMs),
+    hasWaitedForEnd: isAtEnd(servedMs),
     isHostBusy: new BlindTime(record.blind).clearMs(faultMs, endMs) < 0.9 * (endMs - faultMs),
     laterOutageMs: Math.max(0, ...ofLoad.map(({ laterOutageMs = 0 }) => laterOutageMs)),
     ...(stores.length > 0 &&
@@ -72,7 +73,7 @@ export function summarizeRun({ verdict, record }: Outcome): Pick<SuiteRun, "resu
     lossWindowMs: Math.max(0, ...stores.map(({ lossWindowMs }) => lossWindowMs)),
     ...(overlapsMs.length > 0 && { twoPrimariesMs: Math.max(...overlapsMs) }),
   };
-  return { result, findings, figures };
+  return { result, findings, notChecked, figures };
 }
 
 export const columns = ["Setting", "Fault", "Failover", "Outage", "Lost commits", "Loss window", "Two primaries", "Verdicts"] as const;
@@ -104,7 +105,7 @@ export function rowsOf(all: readonly SuiteRun[]): Row[] {
     const join = (...parts: string[]): string => parts.filter(Boolean).join("; ") || "-";
     const [lost, overlaps] = [figures.flatMap((one) => one.lostCommits ?? []), figures.flatMap((one) => one.twoPrimariesMs ?? [])];
     const later = figures.flatMap(({ laterOutageMs }) => (laterOutageMs < shownMsMin ? [] : laterOutageMs));
-    const ofTook = (all: readonly Took[]): string[] => [
+    const ofTook = (all: readonly (number | string)[]): string[] => [
       formatTimes(all.filter((one) => typeof one === "number")),
       ...[
         ...groupBy(
@@ -121,7 +122,14 @@ export function rowsOf(all: readonly SuiteRun[]): Row[] {
       runs[0]?.setting || "-",
       runs[0]?.fault ?? "",
       join(...ofTook(figures.flatMap(({ failover }) => failover ?? []))),
-      join(...ofTook(figures.map(({ outage }) => outage)), count(`${formatTimes(later)} more after the fault`, later)),
+      join(
+        ...ofTook(figures.map(({ outage }) => outage)),
+        count(
+          "until the fault ended",
+          figures.filter(({ hasWaitedForEnd }) => hasWaitedForEnd),
+        ),
+        count(`${formatTimes(later)} more after the fault`, later),
+      ),
       join(ofHarm(lost, (some) => formatSpread(some, String))),
       join(formatTimes(figures.flatMap(({ lostCommits, lossWindowMs }) => (lostCommits ? lossWindowMs : [])))),
       join(ofHarm(overlaps, formatTimes)),

@@ -10,7 +10,10 @@ import { type ConnectOptions, OtherShard, Refusal, type StoredSet, unreadNote, t
 import { callMsMax, log, onRunMessage, options, readMsMax, report, retryMs, tellRun, within } from "./client-process.js";
 
 const addEveryMs = 50;
-/** A session asks for the leader once in so many writes, and after the faults it ends with them. */
+const askLeaderEveryMs = 250;
+/** A connection on which a member has not said for so long whether it leads is replaced. */
+const leaderSilenceMsMax = 10_000;
+/** After the faults, a session ends with so many writes. */
 const addsPerRound = 10;
 const convergeMsMin = 10_000;
 
@@ -23,10 +26,11 @@ export interface MemberTools {
 
 export class MemberSessions {
   #names: readonly string[] = [];
-  readonly #sessions = new Map<string, Promise<void>>();
+  readonly #sessions = new Map<string, Promise<unknown>>();
   /** By member: how its latest write ended. */
   readonly #outcomes = new Map<string, "ok" | "refused" | Error>();
   #port = 0;
+  #hasLeader = false;
   #isWriting = false;
   #isStopped = false;
   #haveFaultsEnded = false;
@@ -111,7 +115,10 @@ export class MemberSessions {
 
   async #checkBaseline(first: number): Promise<void> {
     if (this.#names.length === 0) throw new Error("`members` selects no running pod");
-    this.#port ||= await this.#using(this.tools.create(options), (set) => within(callMsMax, set.readPort()));
+    this.#port ||= await this.#using(this.tools.create(options), (set) => {
+      this.#hasLeader = set.isLeader !== undefined;
+      return within(callMsMax, set.readPort());
+    });
     for (const name of this.#names) {
       const found = await this.#read(name).catch((cause: Error) => {
         if (cause instanceof OtherShard) return undefined;
@@ -131,7 +138,9 @@ export class MemberSessions {
   #openSessions(): void {
     if (this.#isWriting && !this.#isStopped)
       for (const name of this.#names)
-        void getOrInsert(this.#sessions, name, () => this.#write(name).finally(() => this.#sessions.delete(name)));
+        void getOrInsert(this.#sessions, name, () =>
+          Promise.all([this.#write(name), this.#watchLeader(name)]).finally(() => this.#sessions.delete(name)),
+        );
   }
 
   async #open(member: string): Promise<StoredSet> {
@@ -157,15 +166,26 @@ export class MemberSessions {
       await this.#using(await this.#open(member), async (set) => {
         for (let count = 0; !this.#isStopped && !(this.#haveFaultsEnded && count >= addsPerRound); count++) {
           const isAdded = await this.#add(member, set);
-          if (isAdded && count % addsPerRound === 0)
-            set.isLeader?.().then(
-              (isLeader) => isLeader && tellRun({ leader: member }),
-              () => {},
-            );
           await sleep(isAdded ? addEveryMs : retryMs);
         }
       }).catch((error: Error) => this.#outcomes.set(member, error));
       await sleep(retryMs);
+    }
+  }
+
+  /** On a connection of its own, and without waiting for answers: during an election, writes and questions hang for longer than it takes. */
+  async #watchLeader(member: string): Promise<void> {
+    const isWanted = (): boolean => !this.#isStopped && this.#names.includes(member);
+    while (this.#hasLeader && isWanted()) {
+      await this.#using(await this.#open(member), async (set) => {
+        let answeredMs = performance.now();
+        const onAnswer = (isLeader: boolean): void => {
+          answeredMs = performance.now();
+          if (isLeader) tellRun({ leader: member });
+        };
+        for (; isWanted() && performance.now() - answeredMs < leaderSilenceMsMax; await sleep(askLeaderEveryMs))
+          set.isLeader?.().then(onAnswer, () => {}); // It is asked again.
+      }).catch(() => sleep(retryMs));
     }
   }
 

@@ -1,0 +1,33 @@
+// Repeated runs begin from a lab that is as healthy as it was before the first: a run does not judge a workload that was unhealthy before it.
+import { abridge, seconds } from "../judge/findings.js";
+import { isHealthy, observeWorkloads } from "../workloads.js";
+import type { BaselineOptions } from "./baseline.js";
+import type { RunPorts } from "./ports.js";
+import { describeStarting, listWorkloads } from "./recovery.js";
+import { retry } from "./waiting.js";
+
+type Ports = Pick<RunPorts, "client" | "clock">;
+
+/** Their names, which a rewind keeps and a replacement by an operator does too. */
+export async function listHealthy(ports: Ports): Promise<ReadonlySet<string>> {
+  return new Set(observeWorkloads(await listWorkloads(ports)).flatMap((one) => (isHealthy(one) ? one.name : [])));
+}
+
+/** Throws Error if one of `names` exists and is not healthy in time. */
+export async function awaitHealthy(
+  names: ReadonlySet<string>,
+  ports: Ports,
+  { withinMs, signal, onWait }: Omit<BaselineOptions, "clock">,
+): Promise<void> {
+  const check = async (): Promise<void> => {
+    const late = observeWorkloads(await listWorkloads(ports)).filter((one) => names.has(one.name) && !isHealthy(one));
+    if (late.length > 0) throw new Error(abridge(late.map(describeStarting)).join("; "));
+  };
+  await retry(ports.clock, withinMs, signal, check, onWait).catch((cause: Error) => {
+    signal.throwIfAborted();
+    const remedy = "Raise `readyWithin`, or let `manifests` install what cannot come back by itself";
+    throw new Error(`The lab is not as healthy as before the first run: after ${seconds(withinMs)}, ${cause.message}. ${remedy}.`, {
+      cause,
+    });
+  });
+}
