@@ -82,6 +82,8 @@ export interface FaultRecord extends Span {
   readonly observed?: readonly ObservedFault[];
   /** Why it did not last as planned. */
   readonly earlyEnd?: string;
+  /** How long after its request it was in effect, if that is notable. It may have begun at any time between. */
+  readonly onsetMs?: number;
   /** How much longer than its duration it lasted, if that is notable. */
   readonly overrunMs?: number;
   /** The pods that came to match `from` while it lasted, beside the peers that it had. */

@@ -20,6 +20,7 @@ const restartMsMax = 1_000;
 const terminatingMsMax = 1_000;
 /** A host's delay takes three seconds to deliver what it holds. */
 const overrunMsMax = 4_000;
+const onsetMsMax = 500;
 
 /** One fault on one target, which the lab has accepted. */
 export interface Injection {
@@ -195,7 +196,9 @@ export class FaultLog {
     const excessMs = Math.max(...timed.map((one) => endOf(one) - startOf(one) - (reportOf(one)?.durationMs ?? Number.POSITIVE_INFINITY)));
     const overrunMs = excessMs > overrunMsMax ? excessMs : undefined;
     const span = { fromMs: Math.min(...injections.map(startOf)), untilMs: Math.max(...injections.map(endOf)) };
-    return { ...planned, ...span, observed, detail, ...defined({ earlyEnd, overrunMs, bypass, miss }) };
+    const lagMs = span.fromMs - Math.min(...injections.map(({ requestedMs }) => requestedMs));
+    const onsetMs = lagMs > onsetMsMax ? lagMs : undefined;
+    return { ...planned, ...span, observed, detail, ...defined({ earlyEnd, onsetMs, overrunMs, bypass, miss }) };
   }
 }
 

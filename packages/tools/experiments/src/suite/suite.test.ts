@@ -98,7 +98,7 @@ describe("a suite's table", () => {
     figures: {
       outage: "none",
       hasWaitedForEnd: false,
-      isHostBusy: false,
+      isInexact: false,
       laterOutageMs: 0,
       lostCommits: 0,
       lossWindowMs: 0,
@@ -109,7 +109,7 @@ describe("a suite's table", () => {
   const runs = [
     ...[1_000, 9_000, 2_000].map((ms) => run({ failover: ms, outage: ms })),
     run({ failover: "none", outage: 50_000, hasWaitedForEnd: true, lostCommits: 7, lossWindowMs: 400 }),
-    run({ failover: "none", outage: "never ended", isHostBusy: true }),
+    run({ failover: "none", outage: "never ended", isInexact: true }),
   ];
 
   it("does not let a median hide a loss, or a failover that never happened", () => {
@@ -120,7 +120,7 @@ describe("a suite's table", () => {
         "7 in 1 of 5",
         "0.4 s",
         "none",
-        "4 PASSED, 1 FAILED; busy host in 1 of 5",
+        "4 PASSED, 1 FAILED; inexact times in 1 of 5",
       ],
     ]);
   });
@@ -152,9 +152,10 @@ describe("a suite's table", () => {
     ["a store without a primary", outUntil3s, undefined, ["-", "1.0 s"]],
   ])("shows %s", (_, callAt, successorMs, cells) => expect(cellsOf(callAt, { successorMs })?.slice(2, 4)).toEqual(cells));
 
-  it("says that the host was busy while the clients were out", () => {
+  it("marks the times of a busy host, or of a fault that was slow to take effect", () => {
     const verdictOf = (fromMs: number) => cellsOf(outUntil3s, {}, { blind: [{ cause: "saturation", fromMs, untilMs: 9_000 }] })?.at(-1);
-    expect([2_500, 4_000].map(verdictOf)).toEqual(["PASSED; busy host", "PASSED"]);
+    expect([2_500, 4_000].map(verdictOf)).toEqual(["PASSED; inexact times", "PASSED"]);
+    expect(cellsOf(outUntil3s, {}, { faults: [{ onsetMs: 900 }] })?.at(-1)).toBe("PASSED; inexact times");
   });
 
   it("does not take the end of a fault for a recovery, although the answered write was sent before it", () => {

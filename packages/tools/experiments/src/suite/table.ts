@@ -30,8 +30,8 @@ interface Figures {
   readonly hasWaitedForEnd: boolean;
   /** The longest outage that the end of the fault has caused. */
   readonly laterOutageMs: number;
-  /** A tenth or more of these times was blind. */
-  readonly isHostBusy: boolean;
+  /** A tenth or more of these times was blind, or the start of the fault is known only roughly. */
+  readonly isInexact: boolean;
   /** Absent unless the data was read back. */
   readonly lostCommits?: number;
   readonly lossWindowMs: number;
@@ -66,7 +66,9 @@ export function summarizeRun({ verdict, record }: Outcome): Pick<SuiteRun, "resu
     ...(successors.length > 0 && { failover: isAtEnd(successorMs) ? "only after the fault" : tookUntil(successorMs) }),
     outage: served.includes(null) ? "never ended" : tookUntil(servedMs),
     hasWaitedForEnd: isAtEnd(servedMs),
-    isHostBusy: new BlindTime(record.blind).clearMs(faultMs, endMs) < 0.9 * (endMs - faultMs),
+    isInexact:
+      record.faults?.some(({ onsetMs }) => onsetMs !== undefined) === true ||
+      new BlindTime(record.blind).clearMs(faultMs, endMs) < 0.9 * (endMs - faultMs),
     laterOutageMs: Math.max(0, ...ofLoad.map(({ laterOutageMs = 0 }) => laterOutageMs)),
     ...(stores.length > 0 &&
       stores.every(({ isReadBack }) => isReadBack) && { lostCommits: stores.reduce((sum, one) => sum + one.lostWrites.length, 0) }),
@@ -138,8 +140,8 @@ export function rowsOf(all: readonly SuiteRun[]): Row[] {
           .map(([result, { length }]) => (runs.length === 1 ? result : `${length} ${result}`))
           .join(", "),
         count(
-          "busy host",
-          figures.filter(({ isHostBusy }) => isHostBusy),
+          "inexact times",
+          figures.filter(({ isInexact }) => isInexact),
         ),
       ),
     ];
