@@ -5,19 +5,19 @@ import { SystemClock } from "@lenj/base";
 import { resources } from "@lenj/client";
 import type { LoadedExperiment } from "@lenj/experiments/drivers/experiment-file";
 import { loopbackPortsOf } from "@lenj/experiments/run/loopback-ports";
-import { awaitHealthy, listHealthy } from "@lenj/experiments/run/starting-state";
+import { listHealthy } from "@lenj/experiments/run/starting-state";
 import { findForkObstacle } from "@lenj/lab/backends";
 import { forkOriginVariable, type Lab, readOwnLab, readStatus } from "@lenj/lab/drivers";
 import type { corev1 } from "@lenj/proto/k8s";
 import { withApiClient } from "../drivers/api-client.js";
 import { variablesOf } from "./env.js";
-import { interruptibly } from "./experiment.js";
+import { type ExperimentOptions, interruptibly } from "./experiment.js";
 import { say } from "./experiment-files.js";
 import type { KeeperResponse } from "./fork-keeper.js";
 
 export interface Attempts {
-  /** Call it before each attempt. Resolves with the state directory to use. */
-  readonly prepare: () => Promise<string>;
+  /** Call it before each attempt. Resolves with the options of its run. */
+  readonly prepare: () => Promise<Pick<ExperimentOptions, "state" | "healthy">>;
   readonly signal: AbortSignal;
 }
 
@@ -36,24 +36,15 @@ export async function withAttempts<T>(
   state: string,
   work: (attempts: Attempts) => Promise<T>,
 ): Promise<T> {
-  if (isInProcess) return await interruptibly((signal) => work({ prepare: async () => state, signal }));
+  if (isInProcess) return await interruptibly((signal) => work({ prepare: async () => ({ state }), signal }));
   const lab = readOwnLab(state);
   await readStatus(lab); // It must be running.
   const obstacle = isInPlace ? undefined : (findForkObstacle(lab) ?? (await findPortObstacle(lab, loopbackPortsOf(experiment))));
   if (obstacle !== undefined)
     throw new Error(`Cannot run the attempts on a fork of the lab in ${lab.paths.state}: ${obstacle}. ${alternative}`.trim());
-  const clock = new SystemClock();
-  const healthy = await withApiClient(lab, (client) => listHealthy({ client, clock }));
-  const workOn = ({ prepare, signal }: Attempts): Promise<T> => {
-    const wait = { withinMs: experiment.readyWithinMs, signal, onWait: (text: string) => say(`Waiting: ${text}`) };
-    const prepareHealthy = async (): Promise<string> => {
-      const own = await prepare();
-      await withApiClient(readOwnLab(own), (client) => awaitHealthy(healthy, { client, clock }, wait));
-      return own;
-    };
-    return work({ prepare: prepareHealthy, signal });
-  };
-  return await interruptibly((signal) => (isInPlace ? workOn({ prepare: async () => state, signal }) : onFork(lab, signal, workOn)));
+  const healthy = await withApiClient(lab, (client) => listHealthy({ client, clock: new SystemClock() }));
+  const workOn = ({ prepare, signal }: Attempts): Promise<T> => work({ prepare: async () => ({ ...(await prepare()), healthy }), signal });
+  return await interruptibly((signal) => (isInPlace ? workOn({ prepare: async () => ({ state }), signal }) : onFork(lab, signal, workOn)));
 }
 
 async function onFork<T>(lab: Lab, signal: AbortSignal, work: (attempts: Attempts) => Promise<T>): Promise<T> {
@@ -68,7 +59,7 @@ async function onFork<T>(lab: Lab, signal: AbortSignal, work: (attempts: Attempt
   // The experiment's commands inherit this environment. Nothing in it may lead to the original, not even a `lenj` that names it.
   process.env[forkOriginVariable] = origin;
   const inherited = Object.entries(variablesOf(lab)).flatMap(([name, value]) => (process.env[name] === value ? name : []));
-  const prepare = async (): Promise<string> => {
+  const prepare: Attempts["prepare"] = async () => {
     keeper.send({}, () => {});
     const lost = exited.then((): [KeeperResponse] => [{ error: "the process that manages it has exited" }]);
     const [response] = await Promise.race([once(keeper, "message", { signal }) as Promise<[KeeperResponse]>, lost]).finally(() =>
@@ -77,7 +68,7 @@ async function onFork<T>(lab: Lab, signal: AbortSignal, work: (attempts: Attempt
     if ("error" in response) throw new Error(`Cannot start the fork: ${response.error}`);
     const own = variablesOf(readOwnLab(response.state));
     for (const name of inherited) process.env[name] = own[name];
-    return response.state;
+    return { state: response.state };
   };
   try {
     return await work({ prepare, signal });

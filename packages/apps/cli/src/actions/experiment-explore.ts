@@ -51,7 +51,7 @@ async function findFailure(loaded: LoadedExperiment, options: ExploreOptions, { 
   const shareUsed = (): number => Math.min(1, (performance.now() - startMs) / options.budget);
   for (let seed = firstSeed; seed === firstSeed || shareUsed() < 1; seed++) {
     say(`Run ${seed - firstSeed + 1}, at ${Math.floor(100 * shareUsed())}% of the budget`);
-    const run = await recordRun(loaded, { ...options, state: await prepare(), seed }, signal, showProgress);
+    const run = await recordRun(loaded, { ...options, ...(await prepare()), seed }, signal, showProgress);
     const outcome = judgeRun(run);
     const { result, inconclusive, notChecked } = outcome.verdict;
     say(`Seed ${seed}, ${plural(run.record.faultsInjected, "fault")}: ${result}${result === "INCONCLUSIVE" ? `: ${inconclusive[0]}` : ""}`);

@@ -67,10 +67,10 @@ export async function search(run: SavedRun, check: string, given: ShrinkOptions,
   const fails = async (faults: typeof all): Promise<boolean> => {
     const text = withFaults(run.file, faults, run.experiment.durationMs);
     for (let count = 0; count < tries; count++) {
-      const state = await prepare();
+      const prepared = await prepare();
       const names = abridge(faults.map(({ name }) => name)).join("; ");
       say(`Attempt ${++attempts} has ${names || "no fault"}`);
-      const outcome = judgeRun(await recordRun(loadExperiment(freeName(run), text), { ...options, state }, signal, showProgress));
+      const outcome = judgeRun(await recordRun(loadExperiment(freeName(run), text), { ...options, ...prepared }, signal, showProgress));
       const { verdict } = outcome;
       const isSame = verdict.violations.some((violation) => violation.check === check);
       say(

@@ -80,7 +80,7 @@ async function runCase({ setting, fault, loaded }: Case, path: string, { prepare
   const startMs = performance.now();
   const about = (): Pick<SuiteRun, "setting" | "fault" | "tookMs"> => ({ setting, fault, tookMs: Math.round(performance.now() - startMs) });
   const run = await prepare()
-    .then((state) => recordRun(loaded, { state }, signal, showProgress))
+    .then((prepared) => recordRun(loaded, prepared, signal, showProgress))
     .catch((error: unknown) => (signal.aborted ? Promise.reject(error) : messageOf(error)));
   if (typeof run === "string") return { ...about(), result: "ERROR", findings: [run] };
   const [saved, report, outcome] = [`${path}.run`, `${path}.html`, judgeRun(run)];

@@ -10,6 +10,7 @@ import { checkRunFile, judgeRun, keepRun, type SavedRun, writeRun } from "@lenj/
 import { isSuiteFile } from "@lenj/experiments/drivers/suite-file";
 import { formatEntry } from "@lenj/experiments/report/report";
 import { checkLab, runExperiment } from "@lenj/experiments/run/run-experiment";
+import { awaitHealthy } from "@lenj/experiments/run/starting-state";
 import type { BackendName } from "@lenj/lab";
 import { connectLab, readOwnLab } from "@lenj/lab/drivers";
 import { exitCodes, InterruptedError } from "../exit-codes.js";
@@ -18,6 +19,8 @@ import { reportOutcome, say } from "./experiment-files.js";
 import { onInterruption } from "./interruptions.js";
 
 export interface ExperimentOptions {
+  /** Of one among several attempts: the workloads that were healthy before the first. */
+  readonly healthy?: ReadonlySet<string>;
   readonly state: string;
   /** Absent: that of the lab in `state`. */
   readonly backend?: BackendName;
@@ -112,6 +115,7 @@ export async function recordRun(
     await checkLab(file, experiment, ports, signal);
     onLine(`${experiment.name}: ${experiment.durationMs / 1_000} s, seed ${seed}`);
     const onWait = (text: string): void => onLine(`Waiting: ${text}`);
+    if (options.healthy) await awaitHealthy(options.healthy, ports, { withinMs: experiment.readyWithinMs, signal, onWait });
     const runOf = (record: SavedRun["record"]): SavedRun => ({ ...loaded, record, isInProcess: options.backend === "in-process" });
     const record = await runExperiment({
       experiment,

@@ -67,5 +67,7 @@ export function changesOfLease(old: coordinationv1.Lease | undefined, now: coord
 export function changesOfEvent(old: corev1.Event | undefined, now: corev1.Event | undefined): Change[] {
   const countOf = (event: corev1.Event): number => event.series?.count ?? event.count ?? 1;
   if (now === undefined || (old !== undefined && countOf(old) === countOf(now))) return [];
-  return [{ text: `${now.type} ${now.reason}: ${now.message}${countOf(now) > 1 ? ` (${countOf(now)} times)` : ""}` }];
+  return [
+    { text: `${now.type} ${now.reason}${now.message ? `: ${now.message}` : ""}${countOf(now) > 1 ? ` (${countOf(now)} times)` : ""}` },
+  ];
 }

@@ -2,17 +2,27 @@ import type { ClientRecord } from "../record.js";
 import { BlindTime } from "./blind-time.js";
 import { judgeClient } from "./clients.js";
 
-type Call = readonly [atMs: number, process: string, result: "ok" | "fail" | readonly number[]];
+type Call = readonly [atMs: number, process: string, result: "ok" | "fail" | readonly number[], tookMs?: number];
 
 /** Each write adds its own time. */
 function judgeCalls(calls: readonly Call[], more: Partial<ClientRecord> = {}) {
   const sorted = calls.toSorted(([one], [other]) => one - other);
-  const lines = sorted.flatMap(([atMs, process, result]) => {
+  const entries = sorted.flatMap(([atMs, process, result, tookMs = 1]) => {
     const call = typeof result === "string" ? { f: "add", value: atMs } : { f: "read" };
     const end = typeof result === "string" ? { type: result } : { type: "ok", value: result };
-    return [{ type: "invoke", ...call, member: process !== "service" }, end].map((line) => JSON.stringify({ process, ...line }));
+    return [{ type: "invoke", ...call, member: process !== "service" }, end].map((line, index) => ({
+      atMs: atMs + index * tookMs,
+      line: JSON.stringify({ process, ...line }),
+    }));
   });
-  const client: ClientRecord = { name: "db", model: "set", lines, timesMs: sorted.flatMap(([atMs]) => [atMs, atMs + 1]), ...more };
+  entries.sort((one, other) => one.atMs - other.atMs);
+  const client: ClientRecord = {
+    name: "db",
+    model: "set",
+    lines: entries.map(({ line }) => line),
+    timesMs: entries.map(({ atMs }) => atMs),
+    ...more,
+  };
   const watch = { blind: new BlindTime(), countedUntilMs: 9_000, stoppedMs: 9_000 };
   const { checks, figures } = judgeClient(client, {}, watch, { endedMs: 8_000, healedMs: 8_000 }, () => false);
   return { figures, checks, findings: checks.flatMap(({ findings = [] }) => findings.map(({ text }) => text)) };
@@ -36,6 +46,13 @@ it.each([
 ])("does not take %s for two primaries", (_, calls, expected) => {
   const { figures, findings } = judgeCalls(readBack(calls));
   expect([figures.twoPrimariesMs, findings]).toEqual([expected, []]);
+});
+
+it("counts an old primary that commits slowly, but not the time in which it is frozen", () => {
+  const overlapOf = (...old: Call[]) =>
+    judgeCalls(readBack([...writes("a", -500, 0), ...old, ...writes("b", 1_100, 8_100)])).figures.twoPrimariesMs;
+  expect(overlapOf(...[500, 2_000, 3_500, 5_000, 6_500].map((atMs): Call => [atMs, "a", "ok", 1_450]))).toBe(6_500 - 1_950);
+  expect(overlapOf([500, "a", "ok", 6_000], [6_700, "a", "ok"])).toBe(200);
 });
 
 it("sees a successor only in another member, also among members that all accept writes", () => {

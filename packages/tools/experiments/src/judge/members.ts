@@ -1,5 +1,5 @@
 // What the sessions with single members show: what each has acknowledged and lost, and when two were primaries at once. Pure.
-import { groupBy } from "@lenj/base";
+import { countBefore, groupBy } from "@lenj/base";
 import { isWrite, type Operation } from "@lenj/consistency";
 import type { ClientRecord, Span } from "../record.js";
 import { timeOf } from "./operations.js";
@@ -22,20 +22,35 @@ export function measureMembers(operations: readonly Operation[], lost: readonly 
     .sort((one, other) => (one.name < other.name ? -1 : 1));
 }
 
-/** The times in which a member has certainly accepted writes: between acknowledged ones that follow each other within a second. */
-function findTerms(name: string, writes: readonly Operation[], client: ClientRecord): Span[] {
-  const terms: { name: string; fromMs: number; untilMs: number }[] = [];
-  let previous: Operation | undefined;
-  for (const write of writes) {
-    const continues = previous?.outcome === "ok" && timeOf(write.completed, client) - timeOf(previous.invoked, client) <= waitMsMax;
-    const term = terms.at(-1);
-    if (write.outcome === "ok" && continues && term !== undefined) term.untilMs = timeOf(write.invoked, client);
-    else if (write.outcome === "ok")
-      terms.push({ name, fromMs: timeOf(write.completed, client), untilMs: timeOf(write.completed, client) });
-    previous = write;
+/** A time in which a member has acknowledged every write, however slowly: from the first acknowledgement until the last of them was sent. */
+interface Term {
+  readonly name: string;
+  readonly fromMs: number;
+  untilMs: number;
+  readonly writes: Pick<Span, "fromMs" | "untilMs">[];
+}
+
+function findTerms(name: string, writes: readonly Operation[], client: ClientRecord): Term[] {
+  const terms: Term[] = [];
+  let term: Term | undefined;
+  for (const { outcome, invoked, completed } of writes) {
+    const write = { fromMs: timeOf(invoked, client), untilMs: timeOf(completed, client) };
+    // Nothing is known of a time in which the client did not try.
+    if (outcome !== "ok" || write.fromMs - (term?.writes.at(-1)?.untilMs ?? 0) > waitMsMax) term = undefined;
+    if (outcome !== "ok") continue;
+    if (term === undefined) {
+      term = { name, fromMs: write.untilMs, untilMs: write.untilMs, writes: [] };
+      terms.push(term);
+    }
+    term.untilMs = Math.max(term.fromMs, write.fromMs);
+    term.writes.push(write);
   }
   return terms;
 }
+
+/** A member that was frozen when its successor began counts from when it answers again. */
+const answeringFrom = ({ writes }: Term, atMs: number): number =>
+  Math.max(atMs, writes[countBefore(writes, ({ fromMs }) => fromMs <= atMs) - 1]?.untilMs ?? atMs);
 
 export interface Primaries {
   /** When two members have accepted writes at once, earliest first. Each span has both names. Absent if several are meant to. */
@@ -51,9 +66,10 @@ export function findPrimaries(operations: readonly Operation[], client: ClientRe
   if (new Set(early.map(({ process }) => process)).size !== 1) return findNextLeader(client);
   const terms = [...groupBy(writes, ({ process }) => process)].flatMap(([name, some]) => findTerms(name, some, client));
   const spans: Span[] = [];
-  let longest: Span | undefined;
+  let longest: Term | undefined;
   for (const term of terms.sort((one, other) => one.fromMs - other.fromMs)) {
-    const [fromMs, untilMs] = [Math.max(term.fromMs, spans.at(-1)?.untilMs ?? term.fromMs), Math.min(term.untilMs, longest?.untilMs ?? 0)];
+    const fromMs = Math.max(answeringFrom(longest ?? term, term.fromMs), spans.at(-1)?.untilMs ?? term.fromMs);
+    const untilMs = Math.min(term.untilMs, longest?.untilMs ?? 0);
     if (longest !== undefined && untilMs > fromMs) spans.push({ name: `${longest.name} and ${term.name}`, fromMs, untilMs });
     if (longest === undefined || term.untilMs > longest.untilMs) longest = term;
   }

@@ -41,7 +41,7 @@ export function formatSuiteText(outcome: SuiteOutcome, locate: (path: string) =>
       runs.flatMap((run) => [
         `${nameOf(run)}: ${run.result}${run.report === undefined ? "" : `, ${locate(run.report)}`}`,
         ...run.findings.map(
-          (text) => `  ${text.length > findingLengthMax && run.result !== "ERROR" ? `${text.slice(0, findingLengthMax)}...` : text}`,
+          (text) => `  ${text.length > findingLengthMax && run.result === "FAILED" ? `${text.slice(0, findingLengthMax)}...` : text}`,
         ),
       ]),
     ),

@@ -97,7 +97,6 @@ describe("a suite's table", () => {
     tookMs: 1,
     figures: {
       outage: "none",
-      hasWaitedForEnd: false,
       isInexact: false,
       laterOutageMs: 0,
       lostCommits: 0,
@@ -108,7 +107,7 @@ describe("a suite's table", () => {
   });
   const runs = [
     ...[1_000, 9_000, 2_000].map((ms) => run({ failover: ms, outage: ms })),
-    run({ failover: "none", outage: 50_000, hasWaitedForEnd: true, lostCommits: 7, lossWindowMs: 400 }),
+    run({ failover: "none", outage: 50_000, afterFaultMs: 5_000, lostCommits: 7, lossWindowMs: 400 }),
     run({ failover: "none", outage: "never ended", isInexact: true }),
   ];
 
@@ -116,7 +115,7 @@ describe("a suite's table", () => {
     expect(rowsOf(runs).map(({ cells }) => cells.slice(2))).toEqual([
       [
         "2.0 s (1.0 to 9.0); none in 2 of 5",
-        "5.5 s (1.0 to 50.0); never ended in 1 of 5; until the fault ended in 1 of 5",
+        "5.5 s (1.0 to 50.0); never ended in 1 of 5; 5.0 s of it after the fault in 1 of 5",
         "7 in 1 of 5",
         "0.4 s",
         "none",
@@ -161,14 +160,12 @@ describe("a suite's table", () => {
   it("does not take the end of a fault for a recovery, although the answered write was sent before it", () => {
     const failed = { error: "timeout" };
     expect(outageOf((ms) => (ms < 2_000 || ms > 6_000 ? {} : ms < 5_200 ? failed : ms === 5_200 ? { tookMs: 810 } : undefined))).toBe(
-      "4.0 s; until the fault ended",
+      "4.0 s; 0.0 s of it after the fault",
     );
   });
 
   it("keeps an outage that the end of the fault causes apart", () => {
-    expect(outageOf((ms) => (ms === 2_000 || (ms >= 6_000 && ms < 9_000) ? { error: "timeout" } : {}))).toBe(
-      "0.1 s; 2.9 s more after the fault",
-    );
+    expect(outageOf((ms) => (ms === 2_000 || (ms >= 6_000 && ms < 9_000) ? { error: "timeout" } : {}))).toBe("0.1 s; 2.9 s again later");
   });
 
   it.each([...suiteForms])("is recognized in its own %s report", (extension, { format, isReport }) => {

@@ -27,7 +27,8 @@ interface Figures {
   readonly failover?: number | "none" | "only after the fault";
   /** Until the clients' longest outage that began during the fault had ended. */
   readonly outage: number | "none" | "never ended";
-  readonly hasWaitedForEnd: boolean;
+  /** How much of it came after the end of the fault. Absent if it ended before. */
+  readonly afterFaultMs?: number;
   /** The longest outage that the end of the fault has caused. */
   readonly laterOutageMs: number;
   /** A tenth or more of these times was blind, or the start of the fault is known only roughly. */
@@ -65,7 +66,7 @@ export function summarizeRun({ verdict, record }: Outcome): Pick<SuiteRun, "resu
   const figures: Figures = {
     ...(successors.length > 0 && { failover: isAtEnd(successorMs) ? "only after the fault" : tookUntil(successorMs) }),
     outage: served.includes(null) ? "never ended" : tookUntil(servedMs),
-    hasWaitedForEnd: isAtEnd(servedMs),
+    ...(isAtEnd(servedMs) && { afterFaultMs: Math.max(0, Number(servedMs) - Number(lasting?.untilMs)) }),
     isInexact:
       record.faults?.some(({ onsetMs }) => onsetMs !== undefined) === true ||
       new BlindTime(record.blind).clearMs(faultMs, endMs) < 0.9 * (endMs - faultMs),
@@ -107,6 +108,7 @@ export function rowsOf(all: readonly SuiteRun[]): Row[] {
     const join = (...parts: string[]): string => parts.filter(Boolean).join("; ") || "-";
     const [lost, overlaps] = [figures.flatMap((one) => one.lostCommits ?? []), figures.flatMap((one) => one.twoPrimariesMs ?? [])];
     const later = figures.flatMap(({ laterOutageMs }) => (laterOutageMs < shownMsMin ? [] : laterOutageMs));
+    const after = figures.flatMap(({ afterFaultMs }) => afterFaultMs ?? []);
     const ofTook = (all: readonly (number | string)[]): string[] => [
       formatTimes(all.filter((one) => typeof one === "number")),
       ...[
@@ -126,11 +128,8 @@ export function rowsOf(all: readonly SuiteRun[]): Row[] {
       join(...ofTook(figures.flatMap(({ failover }) => failover ?? []))),
       join(
         ...ofTook(figures.map(({ outage }) => outage)),
-        count(
-          "until the fault ended",
-          figures.filter(({ hasWaitedForEnd }) => hasWaitedForEnd),
-        ),
-        count(`${formatTimes(later)} more after the fault`, later),
+        count(`${formatTimes(after)} of it after the fault`, after),
+        count(`${formatTimes(later)} again later`, later),
       ),
       join(ofHarm(lost, (some) => formatSpread(some, String))),
       join(formatTimes(figures.flatMap(({ lostCommits, lossWindowMs }) => (lostCommits ? lossWindowMs : [])))),
