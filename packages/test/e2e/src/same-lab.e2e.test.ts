@@ -31,11 +31,17 @@ const reactions: Readonly<Record<string, readonly string[]>> = {
 const readers: Record<string, Reader> = {};
 
 /** Waits for both, so that no command outlives its test. */
-async function onBoth<T>(use: (reader: Reader) => Promise<T>): Promise<Record<string, T | { error: string }>> {
-  const results = Object.entries(readers).map(async ([name, reader]) => [
-    name,
-    await use(reader).catch((error: unknown) => ({ error: String(error) })),
-  ]);
+async function onBoth<T>(use: (reader: Reader) => Promise<T>, isInTurn = false): Promise<Record<string, T | { error: string }>> {
+  const results = [];
+  for (const [name, reader] of Object.entries(readers)) {
+    results.push(
+      use(reader).then(
+        (result) => [name, result],
+        (error: unknown) => [name, { error: String(error) }],
+      ),
+    );
+    if (isInTurn) await Promise.all(results);
+  }
   return Object.fromEntries(await Promise.all(results));
 }
 
@@ -90,7 +96,9 @@ describeLab("the namespaces and Compose backends", () => {
     "experiments/%s",
     async (name) => {
       const required = reactions[name] ?? [];
-      const runs = await onBoth((reader) => runExperiment(reader, `examples/experiments/${name}`, required));
+      // Two API servers that start at once under load saturate two slow CPUs, and then no request is proven to be answered.
+      const isInTurn = readFileSync(`${repository}examples/experiments/${name}`, "utf8").includes("restart: apiserver");
+      const runs = await onBoth((reader) => runExperiment(reader, `examples/experiments/${name}`, required), isInTurn);
       expect(runs).toMatchObject(alike({ output: expect.stringContaining("PASSED"), events: expect.arrayContaining([...required]) }));
       expect({ ...runs["compose"], output: "" }).toEqual({ ...runs["namespaces"], output: "" });
     },
