@@ -14,8 +14,8 @@ export const lossModes = ["all", "data", "torn"] as const;
 /** What a client gets in place of a response. */
 export const tcpModes = ["reset", "silence"] as const;
 
-/** As seen from the target. */
 export const processMatches = ["oldest", "newest", "all"] as const;
+/** As seen from the target. */
 export const directions = ["both", "out", "in"] as const;
 
 /** The packets that a network fault affects. On a pod, `from` is a comma-separated list of pod targets, IP addresses, CIDRs, `pods` and `apiserver`. */

@@ -8,10 +8,10 @@ import type { ResourceExtension } from "../handlers/extension.js";
 import type { ObjectStore } from "./object-store.js";
 import type { Convert } from "./version-form.js";
 
-/** One resource in one version, with everything that a request to it needs. */
 /** Absent from discovery and OpenAPI, or in discovery without the verbs that write. */
 export type Listing = "hidden" | "terminating";
 
+/** One resource in one version, with everything that a request to it needs. */
 export interface ServedResource {
   readonly declaration: ResourceDeclaration;
   /** Bodies of this resource and its subresources to objects and back. */
