@@ -53,8 +53,11 @@ link() {
 mount -t tmpfs -o mode=755 tmpfs /run
 rm -rf "$3/system/work"
 mkdir -p /run/system $node "$3/system/root/run" "$3/../volumes" "$3/log" "$3/kubelet" "$3/manifests" \
-  /run/defaults/etc/kubernetes/manifests /run/defaults/etc/cni/net.d /run/defaults/opt/cni/bin
-[ -L /usr/local ] || [ -L /usr/local/bin ] || mkdir -p /run/defaults/usr/local/bin
+  "$3/system/cni" "$3/system/containerd" /run/defaults/etc/kubernetes/manifests /run/defaults/opt/cni/bin
+# Without root, only directories of this layer can be written to. One would hide a link of the host's.
+for path in /etc/cni/net.d /etc/containerd /usr/local/bin /usr/local/share/ca-certificates; do
+  [ "$(readlink -m $path)" != $path ] || mkdir -p /run/defaults$path
+done
 echo "runtime-endpoint: unix:///run/containerd/containerd.sock" > /run/defaults/etc/crictl.yaml
 mount --bind "$3/system" /run/system
 mount --bind /run/system/root $node

@@ -162,6 +162,9 @@ export function planMounts(files: NodeFiles, directory: string): string {
     call("share", `${directory}/lib`, "/var/lib"),
     call("share", `${directory}/kubelet`, "/var/lib/kubelet"),
     `${call("share", `${directory}/manifests`, "/etc/kubernetes/manifests")} || true`,
+    // What the host has there configures its own containers.
+    `${call("share", `${directory}/system/cni`, "/etc/cni/net.d")} || true`,
+    `${call("share", `${directory}/system/containerd`, "/etc/containerd")} || true`,
     ...(containerRuntime === "embedded" ? [call("link", new URL(runtimeSocket).pathname, new URL(containerdSocket).pathname)] : []),
     ...(resolvConf !== undefined && existsSync(resolvConf) ? [call("share_read_only", resolvConfOf({ state }), resolvConf)] : []),
     ...programs.map(planNeed),
