@@ -15,7 +15,7 @@ export async function shell(name: string, command: readonly string[], { state }:
   const { nodes } = await readStatus(lab);
   const node = nodes.find((candidate) => candidate.name === name);
   if (node === undefined) throw fail(`the lab's real nodes are ${nodes.map((one) => one.name).join(", ")}`);
-  if (node.power === "off") throw fail(`it is powered off. Start it with \`lenj power-on ${name}\``);
+  if (node.power === "off") throw fail(`it is powered off. Start it with \`lenj power on ${name}\``);
   const line = insideNode(lab, name, command.length === 0 ? interactive : command);
   if (line === undefined) throw fail("it does not run on this host");
   // The home directory keeps the shell's history out of the host's /root.
