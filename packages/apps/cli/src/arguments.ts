@@ -6,6 +6,7 @@ import {
   type NodeMount,
   nodesMax,
   type PublishedPort,
+  parseSubnets,
   publishedPortOf,
   readBytes,
   readCPUs,
@@ -115,6 +116,7 @@ export const forCommander =
     }
   };
 
+export const parseSubnet = forCommander(parseSubnets);
 export const parseLifetime = forCommander(shared.parseLifetime);
 export const parseMilliseconds = forCommander(shared.parseMilliseconds);
 

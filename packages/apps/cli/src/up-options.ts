@@ -1,11 +1,12 @@
 // Turns the options of `lenj up` and the configuration of the previous start into a lab's configuration. Pure.
 
-import { coded, equalJSON, kubernetesRelease, plural } from "@lenj/base";
+import { coded, equalJSON, kubernetesRelease, labRanges, plural } from "@lenj/base";
 import {
   type ClockOptions,
   type Components,
   type ContainerRuntime,
   describeClock,
+  findRangeProblem,
   formatHostPort,
   formatPublishedPort,
   type HostCapacity,
@@ -17,6 +18,7 @@ import {
   type NodeMount,
   type PublishedPort,
   planClock,
+  rangesOf,
   realGroupsOf,
   realGroupsProblem,
   runsEtcd,
@@ -77,6 +79,10 @@ export interface UpFlags extends ClockOptions {
   readonly resetComponents?: boolean;
   readonly publish?: readonly PublishedPort[];
   readonly ipFamilies?: readonly IPFamily[];
+  readonly podSubnet?: string;
+  readonly serviceSubnet?: string;
+  readonly podNetwork?: boolean;
+  readonly serviceProxy?: boolean;
   readonly egress?: boolean;
   readonly allowHostPort?: readonly HostPort[];
 }
@@ -110,6 +116,7 @@ const formatComponents = (components: Components = {}): string =>
 /** The flags whose values differ from the configuration, each with the lab's value where that is short. */
 function differencesOf(flags: UpFlags, config: LabConfig): Record<string, string> {
   const { apiservers = 1, dnsReplicas = 1, fakeNodes = 0, nodeGroups = [], published = [] } = config;
+  const { podSubnet = rangesOf(config).pods[0], serviceSubnet = rangesOf(config).services[0] } = config;
   const version = config.kubernetesVersion ?? kubernetesRelease;
   const compared: [flag: string, requested: unknown, actual: unknown, description?: string][] = [
     ["backend", flags.backend, backendOf(config), `the ${backendOf(config)} backend`],
@@ -141,6 +148,10 @@ function differencesOf(flags: UpFlags, config: LabConfig): Record<string, string
     ["fake-nodes", flags.fakeNodes, fakeNodes, plural(fakeNodes, "fake node")],
     ["node-group", flags.nodeGroup?.join(" "), nodeGroups.join(" ")],
     ["ip-families", flags.ipFamilies?.join(), familiesOf(config), `--ip-families ${familiesOf(config)}`],
+    ["pod-subnet", flags.podSubnet, podSubnet, `--pod-subnet ${podSubnet}`],
+    ["service-subnet", flags.serviceSubnet, serviceSubnet, `--service-subnet ${serviceSubnet}`],
+    ["pod-network", flags.podNetwork, !config.lacksPodNetwork, config.lacksPodNetwork ? "--no-pod-network" : "a pod network"],
+    ["service-proxy", flags.serviceProxy, !config.lacksServiceProxy, config.lacksServiceProxy ? "--no-service-proxy" : "a Service proxy"],
     ["clock", isOtherClock(flags, config.clock), false, describeClock(config.clock)],
     ["compact", flags.compact, config.isCompact ?? false],
     ["chaos-mesh", flags.chaosMesh, config.hasChaosMesh ?? false, config.hasChaosMesh ? "--chaos-mesh" : "no --chaos-mesh"],
@@ -156,7 +167,8 @@ function differencesOf(flags: UpFlags, config: LabConfig): Record<string, string
 }
 
 function checkFixed(different: Record<string, string>, { isGuessed, upstream }: LabConfig): void {
-  const unlessGuessed = ["ip-families", "clock", "node-disk", ...(upstream === undefined ? ["upstream"] : [])];
+  const network = ["ip-families", "pod-subnet", "service-subnet", "pod-network", "service-proxy"];
+  const unlessGuessed = [...network, "clock", "node-disk", ...(upstream === undefined ? ["upstream"] : [])];
   for (const flag of ["backend", "store-replicas", ...(isGuessed ? [] : unlessGuessed)])
     if (flag in different)
       throw new Error(
@@ -242,8 +254,14 @@ export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: Up
     isCompact: isCompact || undefined,
     hasChaosMesh: (flags.chaosMesh ?? last?.hasChaosMesh) || undefined,
     hasIPv6: (flags.ipFamilies?.includes("ipv6") ?? last?.hasIPv6) || undefined,
+    podSubnet: unless(labRanges.pods, flags.podSubnet ?? last?.podSubnet),
+    serviceSubnet: unless(labRanges.services, flags.serviceSubnet ?? last?.serviceSubnet),
+    lacksPodNetwork: !(flags.podNetwork ?? !last?.lacksPodNetwork) || undefined,
+    lacksServiceProxy: !(flags.serviceProxy ?? !last?.lacksServiceProxy) || undefined,
     joinAddress: last?.joinAddress,
   });
+  const rangeProblem = findRangeProblem(config);
+  if (rangeProblem !== undefined) throw new Error(rangeProblem);
   if (config.upstream !== undefined) checkUpstream(config);
   if (last !== undefined && !last.isGuessed) checkVersionChange(last.kubernetesVersion, config.kubernetesVersion);
   if (config.hasSystemPods && (backend ?? "namespaces") !== "namespaces")

@@ -2,6 +2,7 @@
 //
 // Owns:  every component that it starts; close() stops the clients before the api-server.
 // Not:   the store.
+
 import { builtinResources } from "@lenj/api";
 import {
   type APIServer,
@@ -17,7 +18,7 @@ import { StorageError } from "@lenj/apiserver/core";
 import { alwaysAllowAuth, createRBACAuth } from "@lenj/apiserver/in-process-auth";
 import { createInProcessClient, createInProcessDiscovery } from "@lenj/apiserver/in-process-client";
 import { WebhookClient } from "@lenj/apiserver/webhook-client";
-import { type Clock, getOrInsert, kubernetesRelease, type Logger, type Random, TaskGroup } from "@lenj/base";
+import { type Clock, getOrInsert, hostAddressAt, kubernetesRelease, type Logger, labRanges, type Random, TaskGroup } from "@lenj/base";
 import { type ApiClient, type DiscoveryClient, unavailableError } from "@lenj/client";
 import { HealthChecks } from "@lenj/component-base";
 import { Registry } from "@lenj/component-base/metrics";
@@ -194,7 +195,7 @@ export async function startAPIServer(ports: ServerPorts): Promise<APIServer> {
 
 /** Serves requests, but runs no bootstrap hooks and no background loops until it is started. */
 export function assembleAPIServer(ports: ServerPorts): Promise<APIServer> {
-  const { clock, random, logger, storage, address = "10.200.0.21", featureGates: gates = {} } = ports;
+  const { clock, random, logger, storage, address = hostAddressAt(0, 21), featureGates: gates = {} } = ports;
   schemaTable ??= loadSchemaTable();
   return createAPIServer(
     {
@@ -213,7 +214,7 @@ export function assembleAPIServer(ports: ServerPorts): Promise<APIServer> {
       advertiseAddress: address,
       build: { commit: "", buildDate: "1970-01-01T00:00:00Z", runtimeVersion: "in-process", platform: "linux/amd64" },
       kubelets: { preferredAddressTypes: [], cert: undefined, key: undefined, ca: undefined, connectTimeoutMs: 0, exec: ports.exec },
-      serviceRanges: [parseIPRange("10.96.0.0/16")],
+      serviceRanges: [parseIPRange(labRanges.services)],
       nodePortRange: parsePortRange("30000-32767"),
       kubernetesServiceNodePort: 0,
       createWebhooks: (reader) => {
@@ -234,7 +235,7 @@ export function startControllers(
   ports: ControllerPorts,
   candidate?: string,
 ): ControlProcess & Pick<ReturnType<typeof createControllerManager>, "journal"> {
-  const config = { ...defaultConfig, clusterCIDRs: ["10.240.0.0/12"], loadBalancerRange: "10.200.64.0/18", ...ports.config };
+  const config = { ...defaultConfig, clusterCIDRs: ["10.240.0.0/12"], loadBalancerRange: labRanges.loadBalancers, ...ports.config };
   const leader = new LeadersClient(ports.client, ports.clock);
   const client = candidate === undefined ? ports.client : leader;
   const accountClient = ports.clientOf;

@@ -1,3 +1,4 @@
+import { hostAddressAt } from "@lenj/base";
 import { FakeNode, type FakeNodePorts, type PodBehaviour } from "@lenj/fake-nodes";
 import type { corev1 } from "@lenj/proto/k8s";
 
@@ -16,6 +17,6 @@ export interface NumberedNodeOptions {
 /** A fake node whose address is derived from its number. */
 export class NumberedNode extends FakeNode {
   constructor({ number, ...options }: NumberedNodeOptions, ports: FakeNodePorts) {
-    super({ ...options, addresses: [`10.200.${1 + (number >> 8)}.${number & 255}`] }, ports);
+    super({ ...options, addresses: [hostAddressAt(1 + (number >> 8), number & 255)] }, ports);
   }
 }

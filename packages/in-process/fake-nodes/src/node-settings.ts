@@ -1,4 +1,5 @@
 // The configuration and the ports of a kubelet that has no host.
+import { dnsServiceIn, labRanges } from "@lenj/base";
 import { parseFlags } from "@lenj/component-base";
 import { decideConfig, type KubeletConfig, type KubeletPorts, kubeletFlags, milliUnits, wholeUnits } from "@lenj/kubelet";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -23,7 +24,7 @@ const minute = 60_000;
 /** Twice a kubelet's: it renews every 20 s, which is soon enough for those who miss it after 50 s, and half the work for a thousand nodes. */
 const defaultLeaseSeconds = 80;
 const defaultStorage = "100Gi";
-const clusterDNSAddress = "10.96.0.10";
+const clusterDNSAddress = dnsServiceIn(labRanges.services);
 
 export function configOf(options: NodeSettings): KubeletConfig {
   const { name, addresses, labels = {}, taints = [], capacity, port = 10250 } = options;

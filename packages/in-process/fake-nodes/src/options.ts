@@ -1,6 +1,7 @@
 // Flags of the process that runs fake nodes.
 
 import { Quantity } from "@lenj/apimachinery";
+import { labRanges } from "@lenj/base";
 import { boolFlag, type FlagValues, intFlag, mapFlag, stringFlag } from "@lenj/component-base";
 
 export const fakeNodesFlags = {
@@ -11,7 +12,7 @@ export const fakeNodesFlags = {
   "node-ip": stringFlag("Address of the node, with --nodes=1"),
   "node-address-range": stringFlag(
     "CIDR that the node addresses are allocated from; every address must be local to this host",
-    "10.200.128.0/17",
+    labRanges.fakeNodes,
   ),
   "node-capacity": mapFlag("Capacity of each node, for example cpu=4,memory=8Gi,pods=110"),
   port: intFlag("Port of the kubelet API of all nodes", 10250),

@@ -1,4 +1,5 @@
 // Flags of the process that scales groups of nodes.
+import { labRanges } from "@lenj/base";
 import { boolFlag, durationFlag, type FlagValues, intFlag, stringFlag } from "@lenj/component-base";
 import { type NodeGroup, parseNodeGroup } from "./core/node-group.js";
 
@@ -11,7 +12,7 @@ export const autoscalerFlags = {
   "scale-down-unneeded-time": durationFlag("How long a node must be unneeded before it is removed", 60_000),
   "node-address-range": stringFlag(
     "CIDR that the node addresses are allocated from; every address must be local to this host",
-    "10.200.192.0/18",
+    labRanges.fakeGroupNodes,
   ),
   port: intFlag("Port of the kubelet API of all nodes", 10250),
   "client-ca-file": stringFlag("CA that signs client certificates accepted on --port"),

@@ -1,10 +1,11 @@
 // The processes that are clients of the API, with the identities and settings of a real lab (@lenj/lab/topology).
+
 import type { InProcessUser } from "@lenj/apiserver/in-process-client";
-import { componentAgent } from "@lenj/base";
+import { componentAgent, labRanges } from "@lenj/base";
 import { encodeHex } from "@lenj/base/bytes";
 import type { ApiClient } from "@lenj/client";
 import { startControllers, startScheduler } from "@lenj/cluster/control-plane";
-import { addressPlan, controllerManagerAddress, dnsAddress, nodeAddress, type ProcessKind, schedulerAddress } from "@lenj/lab";
+import { controllerManagerAddress, dnsAddress, nodeAddress, type ProcessKind, schedulerAddress } from "@lenj/lab";
 import { certificate } from "@lenj/virtual-world";
 import { APILink } from "./api/api-link.js";
 import type { APIServers } from "./api/api-servers.js";
@@ -14,8 +15,8 @@ import { createNotary } from "./pki/notary.js";
 type Start = (ports: ProgramPorts & { readonly client: ApiClient }, link: APILink) => Program;
 
 export const controllerConfig = {
-  clusterCIDRs: [addressPlan.podCIDR],
-  loadBalancerRange: addressPlan.loadBalancerRange,
+  clusterCIDRs: [labRanges.pods],
+  loadBalancerRange: labRanges.loadBalancers,
   nodeMonitorPeriodMs: 1_000,
   nodeMonitorGracePeriodMs: 16_000,
   rootCA: certificate,

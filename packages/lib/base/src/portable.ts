@@ -30,6 +30,7 @@ export {
 } from "./kubernetes-version.js";
 export { type LogFields, type Logger, silentLogger } from "./logger.js";
 export { formatIP, type IPAddress, type IPFamily, type IPRange, isInRange, parseIP, parseIPRange, parseZonedIP } from "./net/ip-address.js";
+export { addressIn, dnsServiceIn, hostAddressAt, labRanges } from "./net/lab-ranges.js";
 export { unavailableInBrowser } from "./platform/unavailable.js";
 export { type Random, SeededRandom } from "./random/random.js";
 export { parseRegExp } from "./regexp.js";

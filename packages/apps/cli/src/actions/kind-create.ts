@@ -92,12 +92,16 @@ async function startCluster({ flags }: ConvertedCluster, options: CreateOptions,
 /** Those of $LENJ_KIND_OPTIONS, except what the command line or the kind configuration decides. */
 function withoutDecided(own: UpFlags, cluster: UpFlags, hasFile: boolean, log: Log): UpFlags {
   const file = process.env["LENJ_KIND_OPTIONS"];
-  const { kubernetesVersion, nodes, port, ipFamilies } = cluster;
+  const { kubernetesVersion, nodes, port, ipFamilies, podSubnet, serviceSubnet, podNetwork, serviceProxy } = cluster;
   const decided: Readonly<Record<string, unknown>> = {
     backend: "namespaces",
     systemPods: own.upstream === undefined,
     kubernetesVersion,
     ipFamilies,
+    podSubnet,
+    serviceSubnet,
+    podNetwork,
+    serviceProxy,
     ...(hasFile && { nodes, port: port || undefined }),
   };
   const entries = Object.entries(own).filter(([key, value]) => {

@@ -44,7 +44,7 @@ it("expands ~, and reads the options of mounts", () => {
 
 it("refuses a kind file with all settings that it cannot honour", () => {
   const patch = "{ kind: ClusterConfiguration, apiServer: { extraArgs: { kubelet-read-only-port: 1, event-ttl: 5m, cloud-config: a } } }";
-  const text = `{ kind: Cluster, apiVersion: kind.x-k8s.io/v1alpha4, networking: { kubeProxyMode: none }, kubeadmConfigPatches: ["${patch}"] }`;
+  const text = `{ kind: Cluster, apiVersion: kind.x-k8s.io/v1alpha4, networking: { kubeProxyMode: ipvs }, kubeadmConfigPatches: ["${patch}"] }`;
   expect(() => read(text)).toThrow(
     /settings:\n {2}networking.kubeProxyMode\n.*kubelet-read-only-port\n.*cloud-config\nChange or remove them/,
   );
@@ -80,8 +80,10 @@ it("names the flags that a component of Lenj ignores", () => {
 
 it("refuses a Service range that a new lab cannot use, and says that an existing lab keeps its own", () => {
   const range = (cidr: string) => ({ apiserver: { args: [`--service-cluster-ip-range=${cidr}`] } });
-  expect(() => checkAddressRanges(range("10.100.0.0/16"), undefined)).toThrow("must begin at 10.96.0.0");
-  expect(checkAddressRanges(range("10.96.0.0/12"), undefined)).toEqual([]);
-  expect(checkAddressRanges(range("10.100.0.0/16"), {})).toEqual([expect.stringContaining("does not change")]);
-  expect(() => checkAddressRanges({ "controller-manager": { args: ["--node-cidr-mask-size=31"] } }, {})).toThrow("29 or less");
+  expect(() => checkAddressRanges(range("10.100.0.0/16"), undefined, "10.96.0.0/16")).toThrow("must begin at 10.96.0.0");
+  expect(checkAddressRanges(range("10.96.0.0/12"), undefined, "10.96.0.0/16")).toEqual([]);
+  expect(checkAddressRanges(range("10.100.0.0/16"), {}, "10.96.0.0/16")).toEqual([expect.stringContaining("does not change")]);
+  expect(() => checkAddressRanges({ "controller-manager": { args: ["--node-cidr-mask-size=31"] } }, {}, "10.96.0.0/16")).toThrow(
+    "29 or less",
+  );
 });

@@ -5,7 +5,7 @@ import { availableParallelism, totalmem } from "node:os";
 import { isDeepStrictEqual } from "node:util";
 import { coded, SystemClock } from "@lenj/base";
 import { findProgram } from "@lenj/base/programs";
-import { type Components, type LabConfig, type ProcessSpec, planTopology, quoteIfNeeded, realGroupsOf } from "@lenj/lab";
+import { type Components, type LabConfig, type ProcessSpec, planTopology, quoteIfNeeded, rangesOf, realGroupsOf } from "@lenj/lab";
 import { isRoot, probeControllers } from "@lenj/lab/backends";
 import {
   checkNewStateDirectory,
@@ -159,7 +159,8 @@ async function startOn(backend: Backend, options: UpOptions, existing: Lab | und
   const checked = await withCheckedComponents(config, state, existing?.config.components);
   if (checked.components !== undefined && backend === "namespaces") {
     const { checkAddressRanges, describeKubeletLimits } = await import("../lab-file/drivers/check-components.js");
-    for (const line of checkAddressRanges(checked.components, existing && (existing.config.components ?? {}))) say(line);
+    const [services] = rangesOf(config).services;
+    for (const line of checkAddressRanges(checked.components, existing && (existing.config.components ?? {}), services)) say(line);
     const areNew = !isDeepStrictEqual(existing?.config.components, checked.components);
     const lab = {
       areNew,

@@ -1,4 +1,4 @@
-import { kubernetesRelease } from "@lenj/base";
+import { kubernetesRelease, labRanges } from "@lenj/base";
 import type { Command } from "commander";
 import {
   integerIn,
@@ -17,6 +17,7 @@ import {
   parseRegistries,
   parseReplicas,
   parseSeconds,
+  parseSubnet,
   parseTimeMs,
 } from "../arguments.js";
 import { parseComponentArg, parseComponentBinary } from "../lab-file/components.js";
@@ -134,6 +135,20 @@ export function addUp(program: Command, context: ProgramContext): void {
       "IP families of nodes, pods and Services: ipv4 or ipv4,ipv6; fixed at creation (default: ipv4)",
       parseIPFamilies,
     )
+    .option(
+      "--pod-subnet <cidr>",
+      `address range of pods, with a /24 for each node; an IPv6 range may follow after a comma; fixed at creation (default: ${labRanges.pods})`,
+      parseSubnet,
+    )
+    .option(
+      "--service-subnet <cidr>",
+      `address range of Services; an IPv6 range may follow after a comma; fixed at creation (default: ${labRanges.services})`,
+      parseSubnet,
+    )
+    .option("--pod-network", "give pods addresses, routes and NetworkPolicies (default)")
+    .option("--no-pod-network", "leave that to a CNI plugin that you install; nodes are NotReady until then; fixed at creation")
+    .option("--service-proxy", "run a proxy for Services on each node (default)")
+    .option("--no-service-proxy", "leave Services to a proxy that you install; fixed at creation")
     .option(
       "--egress",
       "let pods and nodes reach the host's networks, with the host's DNS servers; needs slirp4netns or root (default for a new lab)",

@@ -18,6 +18,15 @@ it("has one control plane node without a file", () =>
     refused: [],
   }));
 
+it("takes the ranges and the network from the file, or from a patch", () => {
+  const { flags, refused } = convert(`
+networking: { disableDefaultCNI: true, kubeProxyMode: none, podSubnet: 192.168.0.0/16 }
+kubeadmConfigPatches: ["{ kind: ClusterConfiguration, networking: { serviceSubnet: 10.0.0.0/16 } }"]
+`);
+  expect(flags).toMatchObject({ podSubnet: "192.168.0.0/16", serviceSubnet: "10.0.0.0/16", podNetwork: false, serviceProxy: false });
+  expect(refused).toEqual([]);
+});
+
 it("numbers nodes by role, in the order of the file", () => {
   const { flags, refused } = convert(`
 name: a
@@ -120,11 +129,11 @@ const cri = 'plugins."io.containerd.grpc.v1.cri"';
 it("refuses all settings that it cannot honour at once", () =>
   expect(
     convert(`
-networking: { disableDefaultCNI: true, kubeProxyMode: none, podSubnet: 192.168.0.0/16, serviceSubnet: 10.11.0.0/16 }
+networking: { kubeProxyMode: ipvs, podSubnet: 192.168.0.0, serviceSubnet: "fd00::/112" }
 nodes: [{ extraPortMappings: [{ containerPort: 9, protocol: SCTP }], extraMounts: [{ hostPath: /a, containerPath: /a, propagation: Bidirectional }] }]
 `).refused,
   ).toEqual([
-    ...["disableDefaultCNI", "kubeProxyMode", "podSubnet", "serviceSubnet"].map((key) => `networking.${key}`),
+    ...["kubeProxyMode", "podSubnet", "serviceSubnet"].map((key) => `networking.${key}`),
     "nodes[0].extraPortMappings[0].protocol",
     "nodes[0].extraMounts[0].propagation",
   ]));

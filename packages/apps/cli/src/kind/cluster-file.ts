@@ -3,7 +3,7 @@
 // As in every conversion, what is honoured is deleted from the document, and the rest is refused.
 import { isIP } from "node:net";
 import { parseUserFile } from "@lenj/apimachinery/yaml";
-import { type KindCluster, kindNodeName } from "@lenj/lab";
+import { defined, type KindCluster, kindNodeName } from "@lenj/lab";
 import { readComponents } from "../lab-file/components.js";
 import { Conversion, type ConversionHost, consume } from "../lab-file/conversion.js";
 import { type Mapping, mappingOf, textOf } from "../lab-file/yaml-values.js";
@@ -71,6 +71,12 @@ export function convertClusterFile(text: string | undefined, request: ClusterReq
     mount: lab.mounts,
     components: readComponents(lab.options["components"]),
     ...(kubernetesVersion !== undefined && { kubernetesVersion }),
+    ...defined({
+      podSubnet: lab.options["pod-subnet"] as string | undefined,
+      serviceSubnet: lab.options["service-subnet"] as string | undefined,
+      podNetwork: lab.options["pod-network"] as boolean | undefined,
+      serviceProxy: lab.options["service-proxy"] as boolean | undefined,
+    }),
     ...(isDualStack && { ipFamilies: ["ipv4", "ipv6"] as const }),
   };
   return { flags, listeners: [...mapped, api], refused: lab.refusedIn(cluster) };

@@ -7,7 +7,7 @@ import { type Bind, type Conversion, consume, consumeMatching, settingsPattern, 
 import { isScalar, type Mapping, mappingOf, mappingsOf, meaningOf, textOf } from "../lab-file/yaml-values.js";
 import { addKubeletFlag, bindOf, type ClusterNode } from "./cluster-nodes.js";
 import { convertKubeletFields } from "./kubelet-fields.js";
-import { labProxyModes, labSubnets } from "./networking.js";
+import { convertSubnets, labProxyModes } from "./networking.js";
 
 /** What patches set that is no flag. */
 export interface PatchSettings {
@@ -34,14 +34,13 @@ const ofNodes = settingsPattern(
   "nodeRegistration.criSocket=(unix://)?(/var)?/run/containerd/containerd.sock",
 );
 const ofCluster = settingsPattern(
-  ...[...labSubnets, "dnsDomain=cluster.local"].map((setting) => `networking.${setting}`),
+  "networking.dnsDomain=cluster.local",
   "apiServer.(timeoutForControlPlane=.*|certSANs=(localhost|127.0.0.1))",
   "imageRepository=registry.k8s.io",
   "certificatesDir=/etc/kubernetes/pki",
 );
 const ofProxy = settingsPattern(
   `mode=${labProxyModes}`,
-  "clusterCIDR=10.244.0.0/16",
   "conntrack.maxPerCore=0",
   // The ipvs settings apply only in that mode.
   "(logging..+|ipvs..+|clientConnection.(qps|burst)|(iptables|nftables).(minSyncPeriod|syncPeriod)|enableProfiling)=.*",
@@ -63,6 +62,7 @@ const converters: Readonly<Record<string, (patch: Mapping, scope: Scope) => void
     const address = textOf(patch["metricsBindAddress"]).replace(/^[\d.]+$/, "$&:10249");
     consume(address === "" || lab.addFlag("proxy", "metrics-bind-address", address), patch, "metricsBindAddress");
     convertMap(patch, "featureGates", "feature-gates", ["proxy"], lab);
+    consume(lab.setSubnet("pod-subnet", textOf(patch["clusterCIDR"])), patch, "clusterCIDR");
     consumeMatching(patch, ofProxy);
   },
 };
@@ -233,5 +233,6 @@ function convertControlPlane(patch: Mapping, scope: Scope): void {
   const names = [apiserver["certSANs"] ?? []].flat();
   settings?.certSANs.push(...names.filter(isScalar));
   consume(settings !== undefined && names.every(isScalar), apiserver, "certSANs");
+  convertSubnets(mappingOf(patch["networking"]), lab);
   consumeMatching(patch, ofCluster);
 }

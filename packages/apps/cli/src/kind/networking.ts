@@ -2,7 +2,7 @@
 import { isIP } from "node:net";
 import { apiserverPorts, type PortMapping } from "@lenj/lab";
 import { type Conversion, consume, consumeMatching, settingsPattern } from "../lab-file/conversion.js";
-import { type Mapping, mappingOf, mappingsOf, numberOf, textOf } from "../lab-file/yaml-values.js";
+import { type Mapping, mappingOf, mappingsOf, meaningOf, numberOf, textOf } from "../lab-file/yaml-values.js";
 import type { ClusterNode } from "./cluster-nodes.js";
 
 export interface HostListener {
@@ -11,11 +11,16 @@ export interface HostListener {
   readonly mapping: PortMapping;
 }
 
-export const labSubnets = ["podSubnet=(10.244.0.0/16(,fd00:10:244::/56)?)?", "serviceSubnet=(10.96.0.0/16(,fd00:10:96::/112)?)?"];
 /** The first is kind's default. Services behave alike in both. */
 export const labProxyModes = "(iptables|nftables)?";
 
-const sameAsLab = settingsPattern(...labSubnets, `kubeProxyMode=${labProxyModes}`, "disableDefaultCNI=false");
+const sameAsLab = settingsPattern(`kubeProxyMode=(${labProxyModes}|none)`, "disableDefaultCNI=(true|false)");
+
+/** Of kind's `networking`, or kubeadm's. */
+export function convertSubnets(networking: Mapping, lab: Conversion): void {
+  consume(lab.setSubnet("pod-subnet", textOf(networking["podSubnet"])), networking, "podSubnet");
+  consume(lab.setSubnet("service-subnet", textOf(networking["serviceSubnet"])), networking, "serviceSubnet");
+}
 
 export function convertNetworking(cluster: Mapping, lab: Conversion): { readonly isDualStack: boolean; readonly api: HostListener } {
   const networking = mappingOf(cluster["networking"]);
@@ -27,6 +32,9 @@ export function convertNetworking(cluster: Mapping, lab: Conversion): { readonly
   // An empty list is a setting too.
   if (Array.isArray(networking["dnsSearch"])) lab.refuse("networking.dnsSearch", "nodes have the host's search domains");
   consume(true, networking, "ipFamily", "apiServerAddress", "apiServerPort", "dnsSearch");
+  convertSubnets(networking, lab);
+  if (meaningOf(networking["disableDefaultCNI"]) === true) lab.set("pod-network", false);
+  if (textOf(networking["kubeProxyMode"]) === "none") lab.set("service-proxy", false);
   consumeMatching(networking, sameAsLab);
   const mapping: PortMapping = { listenAddress, hostPort, protocol: "tcp", node: 1, nodePort: apiserverPorts.rest };
   return { isDualStack: family === "dual", api: { path: "networking.apiServerAddress and apiServerPort", mapping } };

@@ -1,8 +1,8 @@
 // Builds Lenj's options from another tool's configuration. Pure.
 //
 // V1. A converter deletes from the document what it honours, and what is harmless. Whatever remains is refused, so nothing is ignored.
-import { coded, isRecord } from "@lenj/base";
-import type { NodeMount } from "@lenj/lab";
+import { attempt, coded, isRecord } from "@lenj/base";
+import { type NodeMount, parseSubnets } from "@lenj/lab";
 import { isPathFlag } from "./components.js";
 import { type Mapping, meaningOf, textOf } from "./yaml-values.js";
 
@@ -60,16 +60,20 @@ export const describeLowPort = (port: number): string =>
   `without root, port ${port} needs \`sudo sysctl -w net.ipv4.ip_unprivileged_port_start=${port}\``;
 
 /** They would cut a component off from the rest of the lab. */
-const wiringFlags =
-  /^(bind-address|advertise-address|secure-port|listen-.*|etcd-servers|data-dir|service-cluster-ip-range|cluster-cidr|node-ip)$/;
+const wiringFlags = /^(bind-address|advertise-address|secure-port|listen-.*|etcd-servers|data-dir|node-ip)$/;
+
+/** A lab has one option for each, which all of its components follow. */
+const subnetFlags = new Map<string, SubnetOption>([
+  ["cluster-cidr", "pod-subnet"],
+  ["service-cluster-ip-range", "service-subnet"],
+]);
+type SubnetOption = "pod-subnet" | "service-subnet";
 
 /** Flags for diagnostics and the rate of events, and values that a lab has anyway. */
 const harmlessFlags = settingsPattern(
   "(profiling|contention-profiling|logging-format|vmodule|event-(qps|burst))=.*",
   "(enable-hostpath-provisioner|enable-aggregator-routing)=true",
   "bind-address=(0.0.0.0|127.0.0.1)",
-  "cluster-cidr=10.244.0.0/16",
-  "service-cluster-ip-range=10.96.0.0/16",
   "pod-manifest-path=/etc/kubernetes/manifests/?",
   "(root-ca|client-ca|cluster-signing-cert)-file=/etc/kubernetes/pki/ca.crt",
   "cluster-signing-key-file=/etc/kubernetes/pki/ca.key",
@@ -101,6 +105,12 @@ export class Conversion {
   set(option: string, value: unknown): boolean {
     this.options[option] ??= value;
     return this.options[option] === value;
+  }
+
+  /** An empty text is the default. A file that names two different ranges is not honoured. */
+  setSubnet(option: SubnetOption, text: string): boolean {
+    const ranges = attempt(() => parseSubnets(text));
+    return text === "" || (ranges !== undefined && this.set(option, ranges));
   }
 
   setControlPlane(count: number, path: string): void {
@@ -146,6 +156,8 @@ export class Conversion {
 
   /** `onHost` finds a path of the other tool's container on the host. Any other path means nothing here. */
   addFlag(component: string, flag: string, value: string, onHost: (path: string) => string | undefined = () => undefined): boolean {
+    const subnet = subnetFlags.get(flag);
+    if (subnet !== undefined) return this.setSubnet(subnet, value);
     const isOwnKey = flag.startsWith("service-account-") && onHost(value) !== undefined;
     if (!isOwnKey && harmlessFlags.test(`${flag}=${value}`)) return true;
     if (component === "kubelet" && /^kube-api-(qps|burst)$/.test(flag)) return true;

@@ -34,6 +34,7 @@ nodes:
     "store-replicas": 1,
     port: 7443,
     "ip-families": "ipv4,ipv6",
+    "pod-network": false,
     "ingress-port": 8080,
     publish: ["3000:30080"],
     components: {
@@ -45,7 +46,6 @@ nodes:
     },
   });
   expect(converted?.refused).toEqual([
-    "networking.disableDefaultCNI",
     "kubeadmConfigPatches[0].hairpinMode",
     "nodes[0].kubeadmConfigPatches[0].apiServer.extraArgs.unknown",
     expect.stringMatching(/^nodes.0..extraPortMappings.1.: .*ip_unprivileged_port_start=443/),

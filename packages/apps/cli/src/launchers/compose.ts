@@ -5,7 +5,7 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { kubernetesRelease, pollUntil, SystemClock } from "@lenj/base";
+import { kubernetesRelease, labRanges, pollUntil, SystemClock } from "@lenj/base";
 import { lenjPath } from "@lenj/base/installation";
 import { dockerHubMirrors } from "@lenj/images/pull";
 import { isStartedByCompose, lasting, projectOf } from "@lenj/lab";
@@ -43,6 +43,10 @@ const fixedValues: Readonly<Record<string, unknown>> = {
   chaosMesh: false,
   containerRuntime: "embedded",
   ipFamilies: ["ipv4"],
+  podSubnet: labRanges.pods,
+  serviceSubnet: labRanges.services,
+  podNetwork: true,
+  serviceProxy: true,
   allowHostPort: [],
   isolateNodes: true,
   pullThrough: true,

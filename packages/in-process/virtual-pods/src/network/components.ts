@@ -1,5 +1,5 @@
 // The proxy and the cluster DNS server, on the simulated network.
-import { type Clock, delay, type Logger, Notifier, type Random, TaskGroup } from "@lenj/base";
+import { type Clock, delay, type Logger, labRanges, Notifier, type Random, TaskGroup } from "@lenj/base";
 import { type ApiClient, InformerFactory, resources } from "@lenj/client";
 import { createClusterView, rotateAddresses } from "@lenj/dns/assembly";
 import { answerQuestion } from "@lenj/dns/core";
@@ -22,7 +22,7 @@ export interface Component {
 }
 
 export interface ProxySettings {
-  /** Default: 10.244.0.0/16. */
+  /** Default: that of a lab. */
   readonly clusterCIDR?: string;
   /** NetworkPolicies select these addresses as the kube-dns pods. */
   readonly dnsAddresses?: readonly string[];
@@ -33,7 +33,7 @@ export const clusterDomain = "cluster.local";
 const minSyncPeriodMs = 100;
 
 export function startProxy(nodeName: string, { netfilter, address }: Host, settings: ProxySettings, ports: ComponentPorts): Component {
-  const { clusterCIDR = "10.244.0.0/16", dnsAddresses = [] } = settings;
+  const { clusterCIDR = labRanges.pods, dnsAddresses = [] } = settings;
   const informers = new InformerFactory(ports);
   const services = informers.informer<corev1.Service>(resources.services);
   const slices = informers.informer<discoveryv1.EndpointSlice>(resources.endpointSlices);

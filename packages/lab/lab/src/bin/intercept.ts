@@ -71,7 +71,7 @@ async function findExceptions(): Promise<string> {
 /** Connects as the pod would, and waits until the connection arrives here. A source port that R7 or conntrack remembers needs another try. */
 async function confirm(triesLeft = 2): Promise<void> {
   const signal = AbortSignal.timeout(confirmMsMax);
-  const probe = connect(sockets.port, addressPlan.dnsServiceIP);
+  const probe = connect(sockets.port, addressPlan.address);
   try {
     await once(probe, "connect", { signal });
     while (![...sockets.clients].some(({ remotePort }) => remotePort === probe.localPort)) await setTimeout(5, undefined, { signal });

@@ -81,7 +81,7 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
           relayConnections(server, (connection) => ingress.locate(name === "ingress-http" ? 80 : 443, connection)),
         );
       const mapping = config.kind?.portMappings?.find((_, index) => mappingListener(index) === name);
-      if (mapping !== undefined) return supervisor.addCloser(relayMapping(server, mapping));
+      if (mapping !== undefined) return supervisor.addCloser(relayMapping(server, mapping, config));
       const target = published.find(({ port }) => publishedListener(port) === name)?.target;
       if (target === undefined) supervisor.addRelay(name, server);
       else supervisor.addCloser(relayConnections(server, () => publishedAddress(client, target)));

@@ -92,6 +92,7 @@ export { internalNameOf, kindNodeName, mappingListener } from "../topology/kind-
 export { type ClockOptions, describeClock, isOtherClock, planClock } from "../topology/lab-clock.js";
 export { nodesMax, nodesOf } from "../topology/nodes.js";
 export { formatPublishedPort, type PublishedPort, publishedListener, publishedPortOf } from "../topology/published-port.js";
+export { findRangeProblem, parseSubnets, rangesOf } from "../topology/ranges.js";
 export { describeReplacedWiring } from "../topology/replaced-wiring.js";
 export type { Host, ProcessKind, ProcessSpec } from "../topology/spec.js";
 export { planTopology } from "../topology/topology.js";

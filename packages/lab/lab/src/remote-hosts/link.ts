@@ -2,8 +2,9 @@
 //
 // K1. Each such node has an address and a network identifier that no other has, for as long as the lab remembers it.
 // K2. The lab alone decides them; of what the node says only the address of its machine counts.
+
 import { isIPv4 } from "node:net";
-import { addressPlan } from "../topology/addresses.js";
+import { hostAddressAt, isInRange, labRanges } from "@lenj/base";
 import type { RemoteLink } from "../topology/config.js";
 
 /** On a Node, by the node: where its machine is reached from the lab's. */
@@ -28,9 +29,9 @@ export const vxlanPort = 4789;
 const idMax = 0xff_ffff;
 export const remoteHostsMax = 250;
 
-export const remoteNodeAddress = (ordinal: number): string => `10.200.2.${ordinal}`;
+export const remoteNodeAddress = (ordinal: number): string => hostAddressAt(2, ordinal);
 /** Of the supervisor there, which asks for its node. */
-export const remoteBridgeAddress = ({ address }: Pick<RemoteLink, "address">): string => `10.200.3.${address.split(".")[3]}`;
+export const remoteBridgeAddress = ({ address }: Pick<RemoteLink, "address">): string => hostAddressAt(3, Number(address.split(".")[3]));
 
 /** The machines with the node's among them; the same object when nothing is new. Undefined: its address is none, or there are too many. */
 export function registerRemoteHost(
@@ -67,10 +68,8 @@ export function formatLink(
 export function parseLink(text: string): RemoteLink {
   const link = JSON.parse(text) as RemoteLink;
   const isWhole = (value: unknown, max: number): boolean => Number.isInteger(value) && (value as number) > 0 && (value as number) <= max;
-  const isInside = (address: unknown): boolean => typeof address === "string" && isIPv4(address) && address.startsWith(networkPrefix);
+  const isInside = (address: unknown): boolean => typeof address === "string" && isInRange(address, labRanges.hosts);
   if (!isWhole(link.id, idMax) || !isWhole(link.port, 65_535) || !isInside(link.address) || !isInside(link.apiserver))
     throw new Error(`The lab sent an invalid link: ${text}`);
   return link;
 }
-
-const networkPrefix = `${addressPlan.address.split(".").slice(0, 2).join(".")}.`;

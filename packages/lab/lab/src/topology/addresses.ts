@@ -1,48 +1,50 @@
 // The addresses and ports of a lab's network. Pure.
+import { addressIn, hostAddressAt, labRanges } from "@lenj/base";
 import { parseNodeGroup } from "@lenj/node-autoscaler/groups";
 import type { LabConfig } from "./config.js";
 
+const prefixIPv6 = "fd00:10:200::";
+
 export const addressPlan = {
-  address: "10.200.0.1",
+  address: hostAddressAt(0, 1),
   prefixLength: 16,
   bridge: "br0",
   registryPort: 5000,
   /** Where pods push images. */
   registryPushPort: 5001,
-  ingressAddress: "10.200.0.80",
+  ingressAddress: hostAddressAt(0, 80),
   /** The ingress proxy gives each Gateway one of these addresses. */
-  gatewayRange: "10.200.8.0/22",
-  podCIDR: "10.244.0.0/16",
-  /** Room for 1,024 nodes; that of a smaller cluster is the first part of it. */
-  widePodCIDR: "10.244.0.0/14",
-  serviceCIDR: "10.96.0.0/16",
-  /** Of Services of type LoadBalancer: every host takes them for neighbours, and the proxies answer. */
-  loadBalancerRange: "10.200.64.0/18",
-  /** The same of the other family, where a lab has it. */
-  prefixIPv6: "fd00:10:200::",
+  gatewayRange: `${hostAddressAt(8, 0)}/22`,
+  /** The hosts' network in the other family, where a lab has it. */
+  prefixIPv6,
+  rangeIPv6: `${prefixIPv6}/64`,
   prefixLengthIPv6: 64,
-  podCIDRIPv6: "fd00:10:244::/48",
-  serviceCIDRIPv6: "fd00:10:96::/112",
-  dnsServiceIP: "10.96.0.10",
-  kubernetesServiceIP: "10.96.0.1",
+  /** Of the links by which labs reach their host's networks. */
+  egressRange: "10.201.0.0/16",
   clusterDomain: "cluster.local",
 } as const;
 
 export const storePorts = { client: 2379, peer: 2380, metrics: 2381 } as const;
 export const apiserverPorts = { rest: 6443, grpc: 6444 } as const;
 
-export const storeAddress = (ordinal: number): string => `10.200.0.${10 + ordinal}`;
-export const apiserverAddress = (ordinal: number): string => `10.200.0.${20 + ordinal}`;
+export const storeAddress = (ordinal: number): string => hostAddressAt(0, 10 + ordinal);
+export const apiserverAddress = (ordinal: number): string => hostAddressAt(0, 20 + ordinal);
 /** Where the cluster's own processes find an api-server. */
 export const clusterAddress = ({ apiservers = 1 }: Pick<LabConfig, "apiservers">): string =>
   apiservers === 1 ? apiserverAddress(1) : balancerAddress;
-export const balancerAddress = "10.200.0.20";
-export const nodeAddress = (ordinal: number): string => `10.200.1.${ordinal}`;
+export const balancerAddress = hostAddressAt(0, 20);
+/** The nodes of each kind cluster have a block of their own. Every other lab has the first. */
+export const nodeAddress = (ordinal: number, { kind }: Pick<LabConfig, "kind"> = {}): string =>
+  hostAddressAt(kind?.block ? 32 + kind.block : 1, ordinal);
+export const groupNodeAddress = (ordinal: number): string => hostAddressAt(4, ordinal);
 /** Of all real nodes, in both families. */
-export const nodeRanges = [`${nodeAddress(0)}/24`, `${addressPlan.prefixIPv6}1:0/112`];
-export const schedulerAddress = "10.200.0.31";
-export const controllerManagerAddress = "10.200.0.41";
-export const dnsAddress = (ordinal: number): string => `10.200.0.${52 + ordinal}`;
+export const nodeRanges = {
+  ip: [`${nodeAddress(0)}/24`, `${hostAddressAt(32, 0)}/19`],
+  ip6: [`${prefixIPv6}1:0/112`, `${prefixIPv6}32:0-${prefixIPv6}63:ffff`],
+} as const;
+export const schedulerAddress = hostAddressAt(0, 31);
+export const controllerManagerAddress = hostAddressAt(0, 41);
+export const dnsAddress = (ordinal: number): string => hostAddressAt(0, 52 + ordinal);
 /** With system pods there are at least two, as in kubeadm's clusters. */
 export const dnsReplicasOf = ({ dnsReplicas = 1, hasSystemPods }: Pick<LabConfig, "dnsReplicas" | "hasSystemPods">): number =>
   Math.max(dnsReplicas, hasSystemPods === true ? 2 : 1);
@@ -50,37 +52,20 @@ export const dnsHealthPort = 8181;
 export const dnsMetricsPort = 9153;
 /** Addresses reserved for DNS replicas. A node on another host does not know how many there are. */
 export const dnsAddressCount = 3;
-export const chaosMeshAddress = "10.200.0.63";
-export const provisionerAddress = "10.200.0.64";
+export const chaosMeshAddress = hostAddressAt(0, 63);
+export const provisionerAddress = hostAddressAt(0, 64);
 export const chaosMeshPorts = { webhook: 9443, health: 10_248 } as const;
-export const fakeNodesAddress = "10.200.0.61";
-/** Of the fake nodes themselves; their pods have addresses of the cluster's range, where nobody answers. */
-export const fakeNodesRange = "10.200.128.0/18";
-export const autoscalerAddress = "10.200.0.62";
-/** Of fake nodes that come and go. */
-export const groupRange = "10.200.192.0/18";
+export const fakeNodesAddress = hostAddressAt(0, 61);
+export const autoscalerAddress = hostAddressAt(0, 62);
 
-const addressesFrom = (third: number, count: number): string[] =>
-  ordinals(count).map((n) => `10.200.${third + ((n + 1) >> 8)}.${(n + 1) & 255}`);
+const addressesFrom = (range: string, count: number): string[] => ordinals(count).map((n) => addressIn(range, n + 1));
 /** The address of each, in the order in which their process gives them out. */
-export const fakeNodeAddresses = (count: number): string[] => addressesFrom(128, count);
-export const groupNodeAddresses = (count: number): string[] => addressesFrom(192, count);
+export const fakeNodeAddresses = (count: number): string[] => addressesFrom(labRanges.fakeNodes, count);
+export const groupNodeAddresses = (count: number): string[] => addressesFrom(labRanges.fakeGroupNodes, count);
 
 /** So many nodes there may be in all groups together. */
 export const groupNodesMax = ({ nodeGroups = [] }: Pick<LabConfig, "nodeGroups">): number =>
   nodeGroups.reduce((sum, text) => sum + parseNodeGroup(text).max, 0);
-
-/** Every node has 254 addresses for its pods. */
-export const podCIDROf = (config: Pick<LabConfig, "nodes" | "fakeNodes" | "nodeGroups" | "member">): string =>
-  config.member !== undefined
-    ? config.member.link.podCIDR
-    : config.nodes + (config.fakeNodes ?? 0) + groupNodesMax(config) > 250
-      ? addressPlan.widePodCIDR
-      : addressPlan.podCIDR;
-
-/** All ranges that pods of the cluster have addresses of, with a comma between them. */
-export const podRangesOf = (config: Parameters<typeof podCIDROf>[0] & Pick<LabConfig, "hasIPv6">): string =>
-  [podCIDROf(config), ...(config.hasIPv6 === true ? [addressPlan.podCIDRIPv6] : [])].join();
 
 /** A host's second address: "10.200.1.2" is fd00:10:200::1:2, too. */
 export const addressIPv6Of = (address: string): string => `${addressPlan.prefixIPv6}${address.split(".").slice(2).join(":")}`;

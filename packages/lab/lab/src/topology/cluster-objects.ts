@@ -1,16 +1,18 @@
 // What the lab itself puts into its cluster: cluster DNS as upstream's installers do, with our dns process behind it, and a place for
 // volumes. Pure.
+
 import { type GroupVersionResource, type KubeObject, resources } from "@lenj/client";
 import type { discoveryv1 } from "@lenj/proto/k8s";
-import { addressPlan, dnsAddress } from "./addresses.js";
+import { dnsAddress } from "./addresses.js";
+import { type RangeConfig, rangesOf } from "./ranges.js";
 
 const labels = { "k8s-app": "kube-dns", "kubernetes.io/cluster-service": "true", "kubernetes.io/name": "CoreDNS" };
 const namespace = "kube-system";
 
 /** Objects to create where they do not exist yet, in order. */
-export function clusterObjects(): { resource: GroupVersionResource; object: KubeObject }[] {
+export function clusterObjects(config: RangeConfig = {}): { resource: GroupVersionResource; object: KubeObject }[] {
   return [
-    { resource: resources.services, object: dnsService() },
+    { resource: resources.services, object: dnsService(rangesOf(config).dns) },
     { resource: resources.endpointSlices, object: dnsEndpointSlice() },
     ...policyRoles.flatMap(({ name, rules }) => [
       { resource: resources.clusterRoles, object: object("rbac.authorization.k8s.io/v1", "ClusterRole", { name }, { rules }) },
@@ -84,14 +86,14 @@ function policyRoleBinding(name: string): KubeObject {
   );
 }
 
-function dnsService(): KubeObject {
+function dnsService(clusterIP: string): KubeObject {
   const ports = [
     { name: "dns", port: 53, protocol: "UDP", targetPort: 53 },
     { name: "dns-tcp", port: 53, protocol: "TCP", targetPort: 53 },
     { name: "metrics", port: 9153, protocol: "TCP", targetPort: 9153 },
   ];
   // No selector: the dns process is on a host of the fabric, not in a pod.
-  return object("v1", "Service", { name: "kube-dns", namespace, labels }, { spec: { clusterIP: addressPlan.dnsServiceIP, ports } });
+  return object("v1", "Service", { name: "kube-dns", namespace, labels }, { spec: { clusterIP, ports } });
 }
 
 /** `areReady`: of each replica, whether it answers. */

@@ -1,7 +1,10 @@
 // Checks the content of a lab.json, which a user may have edited. Pure.
+
 import { isJSONObject } from "@lenj/apimachinery";
+import { attempt } from "@lenj/base";
 import type { LabConfig } from "./config.js";
 import { nodesMax } from "./nodes.js";
+import { parseSubnets } from "./ranges.js";
 
 type Rule = readonly [expected: string, isValid: (value: unknown) => boolean];
 
@@ -15,6 +18,7 @@ const isText = (value: unknown): boolean => typeof value === "string";
 const [, isPort] = integer(0, 65_535);
 const quantity: Rule = ["a number that is not negative", (value) => typeof value === "number" && value >= 0];
 const text: Rule = ["a string", isText];
+const subnets: Rule = ["an address range", (value) => attempt(() => parseSubnets(String(value))) === value];
 const object: Rule = ["an object", isJSONObject];
 const objects = listOf("objects", isJSONObject);
 /** Some code only asks whether such a key is there. */
@@ -49,6 +53,10 @@ const rules: Readonly<Record<keyof LabConfig, Rule>> = {
   project: text,
   clock: object,
   hasIPv6: present,
+  podSubnet: subnets,
+  serviceSubnet: subnets,
+  lacksPodNetwork: present,
+  lacksServiceProxy: present,
   egress: oneOf("on", "default", "off"),
   hasEgress: present,
   usesSlirp: present,

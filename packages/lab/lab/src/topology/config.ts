@@ -65,6 +65,13 @@ export interface LabConfig {
   readonly clock?: ClockSpeed;
   /** Nodes, pods and Services have IPv6 addresses, too. */
   readonly hasIPv6?: true;
+  /** An IPv4 range, which a comma and an IPv6 range may follow. `rangesOf` adds the defaults. */
+  readonly podSubnet?: string;
+  readonly serviceSubnet?: string;
+  /** The user's CNI plugin gives pods their addresses, routes and policies. */
+  readonly lacksPodNetwork?: true;
+  /** No proxy on the nodes programs Services. */
+  readonly lacksServiceProxy?: true;
   /** What the user chose. LENJ_EGRESS or the host may still keep one start from having egress. Undefined: "off". */
   readonly egress?: "on" | "default" | "off";
   /** In this start, pods and nodes reach what the host reaches. */
@@ -111,6 +118,8 @@ export interface KindCluster {
   readonly name: string;
   /** The first nodes are these, and all others are workers. */
   readonly controlPlanes: number;
+  /** Which addresses it has on the network that the user's clusters share. Each start chooses it. */
+  readonly block?: number;
   readonly portMappings?: readonly PortMapping[];
   /** Further names and addresses for the API server's certificate. */
   readonly certSANs?: readonly string[];
@@ -174,7 +183,9 @@ export interface RemoteLink {
   readonly address: string;
   /** Where the cluster's own processes find an api-server on that network. */
   readonly apiserver: string;
+  /** As `podSubnet` and `serviceSubnet` of the lab. */
   readonly podCIDR: string;
+  readonly serviceCIDR?: string;
   readonly hasIPv6?: true;
   readonly clock?: ClockSpeed;
 }

@@ -1,4 +1,5 @@
 // The control-plane processes of a lab with their flags. Pure.
+import { labRanges } from "@lenj/base";
 import {
   addressPlan,
   apiserverAddress,
@@ -12,10 +13,7 @@ import {
   dnsHealthPort,
   dnsMetricsPort,
   fakeNodesAddress,
-  fakeNodesRange,
-  groupRange,
   ordinals,
-  podRangesOf,
   schedulerAddress,
   storeAddress,
   storePorts,
@@ -25,6 +23,7 @@ import { realGroupsOf } from "./group-nodes.js";
 import { hostDNSArgsOf } from "./host-access.js";
 import { localPathArgsOf } from "./local-paths.js";
 import { nodeGraceSeconds } from "./nodes.js";
+import { rangesOf } from "./ranges.js";
 import type { ProcessSpec } from "./spec.js";
 
 /** Where hosts and nodes find the lab's volumes; on the host they are in hosts/volumes of the state directory. */
@@ -105,7 +104,7 @@ export function apiserverProcess(ordinal: number, config: LabConfig, paths: LabP
       `--service-account-issuer=https://kubernetes.default.svc.${addressPlan.clusterDomain}`,
       `--service-account-key-file=${paths.pki}/sa.pub`,
       `--service-account-signing-key-file=${paths.pki}/sa.key`,
-      `--service-cluster-ip-range=${[addressPlan.serviceCIDR, ...(config.hasIPv6 === true ? [addressPlan.serviceCIDRIPv6] : [])].join()}`,
+      `--service-cluster-ip-range=${rangesOf(config).services.join()}`,
       // Long enough for the balancer to see that it is not ready any more.
       ...((config.apiservers ?? 1) === 1 ? [] : ["--shutdown-delay-duration=1500ms"]),
       "--authorization-mode=Node,RBAC",
@@ -154,7 +153,7 @@ export function controllerManagerProcess(config: LabConfig, paths: LabPaths): Pr
       `--cluster-signing-key-file=${paths.pki}/ca.key`,
       `--service-account-private-key-file=${paths.pki}/sa.key`,
       "--allocate-node-cidrs=true",
-      `--cluster-cidr=${podRangesOf(config)}`,
+      `--cluster-cidr=${rangesOf(config).pods.join()}`,
       ...provisioningArgsOf(config, paths),
       // A lab is for watching failures: noticed in seconds, where upstream's 50 s suit a data centre.
       "--node-monitor-period=1s",
@@ -164,7 +163,7 @@ export function controllerManagerProcess(config: LabConfig, paths: LabPaths): Pr
 }
 
 const provisioningArgsOf = (config: LabConfig, paths: LabPaths): string[] => [
-  `--load-balancer-range=${addressPlan.loadBalancerRange}`,
+  `--load-balancer-range=${labRanges.loadBalancers}`,
   // All nodes mount it, so that a volume can move between them.
   `--volume-folder=${volumeDirectory}`,
   ...(config.backend === "process" ? ["--fake-volumes"] : []),
@@ -231,7 +230,7 @@ export function fakeNodesProcess({ fakeNodes: count, fakeNodePrefix }: LabConfig
       `--kubeconfig=${paths.kubeconfigs}/fake-nodes`,
       `--nodes=${count}`,
       ...(fakeNodePrefix === undefined ? [] : [`--name-prefix=${fakeNodePrefix}`]),
-      `--node-address-range=${fakeNodesRange}`,
+      `--node-address-range=${labRanges.fakeNodes}`,
       `--client-ca-file=${paths.pki}/ca.crt`,
       `--tls-cert-file=${paths.pki}/fake-nodes.crt`,
       `--tls-private-key-file=${paths.pki}/fake-nodes.key`,
@@ -255,7 +254,7 @@ export function autoscalerProcess(groups: readonly string[], paths: LabPaths): P
       `--kubeconfig=${paths.kubeconfigs}/node-autoscaler`,
       `--node-groups=${groups.join(" ")}`,
       ...(realGroupsOf(groups).length === 0 ? [] : [`--supervisor-socket=${apiSocketOf(paths)}`]),
-      `--node-address-range=${groupRange}`,
+      `--node-address-range=${labRanges.fakeGroupNodes}`,
       `--client-ca-file=${paths.pki}/ca.crt`,
       `--tls-cert-file=${paths.pki}/node-autoscaler.crt`,
       `--tls-private-key-file=${paths.pki}/node-autoscaler.key`,

@@ -1,5 +1,7 @@
 // The real nodes of groups that grow and shrink (`--node-group work,kind=real`): which there may be, and what each is given. Pure.
+
 import { labelsOf, type NodeGroup, parseNodeGroup, sizeOf } from "@lenj/node-autoscaler/groups";
+import { groupNodeAddress } from "./addresses.js";
 
 /** One that a lab has now. */
 export interface GroupNode {
@@ -14,7 +16,7 @@ export interface HostCapacity {
   readonly hasCgroups: boolean;
 }
 
-/** In all groups of a lab: their addresses are 10.200.4.1 and on. */
+/** In all groups of a lab, whose addresses share one /24. */
 const realNodesMax = 250;
 /** With a number after them, these are names of the lab's own hosts. */
 const takenNames = ["node", "store", "apiserver", "balancer", "scheduler", "controller-manager", "dns"];
@@ -51,7 +53,7 @@ export function planGroupNode(
     throw new Error(`${JSON.stringify(name)} is no node of a group with kind=real`);
   if (nodes.filter((node) => node.group === group).length >= max) throw new Error(`node group ${group} has its max of ${max} already`);
   for (let n = 1; ; n++) {
-    const address = `10.200.4.${n}`;
+    const address = groupNodeAddress(n);
     if (!nodes.some((node) => node.address === address)) return { name, group, address };
   }
 }

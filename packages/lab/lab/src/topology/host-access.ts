@@ -1,4 +1,5 @@
 // What a lab reaches of its host through relays: the loopback ports that the user named, the DNS servers, and other kind clusters. Pure.
+import { hostAddressAt } from "@lenj/base";
 import { apiserverPorts, nodeAddress, ordinals } from "./addresses.js";
 import type { HostPort, LabConfig } from "./config.js";
 import { internalNameOf, kindNodeName } from "./kind-cluster.js";
@@ -12,10 +13,10 @@ export interface HostRelay extends HostPort {
 export type HostAccess = Pick<LabConfig, "hasEgress" | "allowedHostPorts" | "kind">;
 
 export const hostName = "host.lenj.internal";
-export const hostAddress = "10.200.0.2";
-export const forwarderAddress = "10.200.0.3";
+export const hostAddress = hostAddressAt(0, 2);
+export const forwarderAddress = hostAddressAt(0, 3);
 /** Leads to the API server of the kind cluster that the TLS client names. */
-export const kindClustersAddress = "10.200.0.4";
+export const kindClustersAddress = hostAddressAt(0, 4);
 /** One for each server that resolv.conf(5) can name, so that cluster DNS can go on to the next. */
 const forwarderPorts = [53, 54, 55];
 
@@ -46,7 +47,10 @@ export function withAccessOf(current: LabConfig, saved: LabConfig): LabConfig {
 const kindHostsOf = ({ kind, nodes }: LabConfig): string[] =>
   kind === undefined
     ? []
-    : [...ordinals(nodes).map((n) => `${kindNodeName(n, kind)}=${nodeAddress(n)}`), `${internalNameOf("*")}=${kindClustersAddress}`];
+    : [
+        ...ordinals(nodes).map((n) => `${kindNodeName(n, kind)}=${nodeAddress(n, { kind })}`),
+        `${internalNameOf("*")}=${kindClustersAddress}`,
+      ];
 
 /** Flags of cluster DNS. */
 export const hostDNSArgsOf = (config: LabConfig): string[] => [

@@ -34,7 +34,9 @@ export function asInKind(object: KubeObject): KubeObject {
 }
 
 /** For nft on a control plane node. Its components run on hosts of their own, but clients expect them at the node's address. */
-export function formatControlPlanePorts(ordinal: number, { storeReplicas, apiservers = 1, kind }: LabConfig): string {
+export function formatControlPlanePorts(ordinal: number, config: LabConfig): string {
+  const { storeReplicas, apiservers = 1, kind } = config;
+  const node = nodeAddress(ordinal, config);
   const store = storeAddress(Math.min(ordinal, storeReplicas));
   const servers = {
     [apiserverPorts.rest]: apiserverAddress(Math.min(ordinal, apiservers)),
@@ -43,7 +45,7 @@ export function formatControlPlanePorts(ordinal: number, { storeReplicas, apiser
     10257: controllerManagerAddress,
     10259: schedulerAddress,
   };
-  const rules = Object.entries(servers).map(([port, to]) => `ip daddr ${nodeAddress(ordinal)} tcp dport ${port} dnat to ${to};`);
+  const rules = Object.entries(servers).map(([port, to]) => `ip daddr ${node} tcp dport ${port} dnat to ${to};`);
   const hosts = [...new Set(Object.values(servers).map((to) => to.replace(/:.*/, "")))];
   return `table ip lenj-control-plane {
   chain ports { ${rules.join(" ")} }
@@ -51,7 +53,7 @@ export function formatControlPlanePorts(ordinal: number, { storeReplicas, apiser
   chain output { type nat hook output priority -110; jump ports; }
   chain postrouting {
     type nat hook postrouting priority 90;
-    ct status dnat ct original ip daddr ${nodeAddress(ordinal)} ip daddr { ${hosts} } masquerade;
+    ct status dnat ct original ip daddr ${node} ip daddr { ${hosts} } masquerade;
   }
 }\n`;
 }

@@ -1,19 +1,12 @@
 // The real nodes of a lab, and the runtime, kubelet and proxy of each with their flags. Pure.
+import { labRanges } from "@lenj/base";
 import { keptMemory, type NodeGroup } from "@lenj/node-autoscaler/groups";
-import {
-  addressIPv6Of,
-  addressPlan,
-  dnsAddress,
-  dnsAddressCount,
-  ingressAddressesOf,
-  nodeAddress,
-  ordinals,
-  podRangesOf,
-} from "./addresses.js";
+import { addressIPv6Of, addressPlan, dnsAddress, dnsAddressCount, ingressAddressesOf, nodeAddress, ordinals } from "./addresses.js";
 import { type LabConfig, type LabPaths, resolvConfOf } from "./config.js";
 import { kubeletArgsOf, realGroupsOf } from "./group-nodes.js";
 import { reachesHost } from "./host-access.js";
 import { controlPlaneRole, kindNodeName } from "./kind-cluster.js";
+import { rangesOf } from "./ranges.js";
 import type { Host, ProcessSpec } from "./spec.js";
 
 export const nodeName = (ordinal: number, { kind }: Pick<LabConfig, "kind"> = {}): string =>
@@ -28,7 +21,7 @@ export interface LabNode extends Pick<Host, "name" | "address"> {
 export function nodesOf(config: Pick<LabConfig, "nodes" | "nodeGroups" | "groupNodes" | "kind">): LabNode[] {
   const { nodes, nodeGroups, groupNodes = [] } = config;
   return [
-    ...ordinals(nodes).map((n) => ({ name: nodeName(n, config), address: nodeAddress(n) })),
+    ...ordinals(nodes).map((n) => ({ name: nodeName(n, config), address: nodeAddress(n, config) })),
     ...realGroupsOf(nodeGroups).flatMap((group) =>
       groupNodes.filter((node) => node.group === group.name).map((node) => ({ ...node, group })),
     ),
@@ -59,10 +52,9 @@ export const containerdSocket = "unix:///run/containerd/containerd.sock";
 
 const manifestsPath = "/etc/kubernetes/manifests";
 
-const labRanges = [`${addressPlan.address}/${addressPlan.prefixLength}`, addressPlan.serviceCIDR, addressPlan.widePodCIDR, "fd00:10::/32"];
-
 export function nodeProcesses({ name, address, group }: LabNode, config: LabConfig, paths: LabPaths): ProcessSpec[] {
   const folder = `${paths.hosts}/${name}`;
+  const { pods, services, dns } = rangesOf(config);
   const embedded: ProcessSpec = {
     name: `${name}/runtime`,
     kind: "runtime",
@@ -75,7 +67,9 @@ export function nodeProcesses({ name, address, group }: LabNode, config: LabConf
       `--registry-mirror=http://${addressPlan.address}:${addressPlan.registryPort}`,
       "--registry-mirror-auth",
       // Otherwise a node with egress would pull by itself what the lab does not have.
-      ...(config.hasEgress === true && config.pullThrough === false ? [`--direct-registry=${labRanges.join()}`] : []),
+      ...(config.hasEgress === true && config.pullThrough === false
+        ? [`--direct-registry=${[labRanges.hosts, addressPlan.rangeIPv6, ...pods, ...services].join()}`]
+        : []),
       `--shared-image-root=${paths.hosts}/images`,
       `--cni-conf-dir=${paths.state}/cni`,
       "--health-port=10351",
@@ -95,7 +89,7 @@ export function nodeProcesses({ name, address, group }: LabNode, config: LabConf
       `--client-ca-file=${paths.pki}/ca.crt`,
       `--tls-cert-file=${paths.pki}/${name}.crt`,
       `--tls-private-key-file=${paths.pki}/${name}.key`,
-      `--cluster-dns=${addressPlan.dnsServiceIP}`,
+      `--cluster-dns=${dns}`,
       `--cluster-domain=${addressPlan.clusterDomain}`,
       ...(reachesHost(config) ? [`--resolv-conf=${resolvConfOf(paths)}`] : []),
       // Both are one directory, but only the node's path has the user's mounts.
@@ -122,7 +116,7 @@ export function nodeProcesses({ name, address, group }: LabNode, config: LabConf
     args: [
       `--kubeconfig=${paths.kubeconfigs}/${name}-proxy`,
       `--hostname-override=${name}`,
-      `--cluster-cidr=${podRangesOf(config)}`,
+      `--cluster-cidr=${pods.join()}`,
       `--dns-addresses=${ordinals(dnsAddressCount).map(dnsAddress).join()}`,
       `--ingress-addresses=${[...ingressAddressesOf(config), addressPlan.gatewayRange].join()}`,
       "--healthz-bind-address=0.0.0.0:10256",
@@ -139,5 +133,5 @@ export function nodeProcesses({ name, address, group }: LabNode, config: LabConf
   return [config.containerRuntime === "embedded" ? embedded : containerd, kubelet, proxy];
 }
 
-/** Each real node has a /24 of the pod network and an address in 10.200.1.0/24. */
+/** Each real node has a /24 of the pod network and an address in one /24 of the hosts' network. */
 export const nodesMax = 250;

@@ -1,5 +1,5 @@
 // The topology of a lab: which hosts exist, at which addresses, and which processes run on them. Pure.
-import { formatClockSpeed } from "@lenj/base";
+import { formatClockSpeed, labRanges } from "@lenj/base";
 import {
   apiserverAddress,
   autoscalerAddress,
@@ -9,8 +9,6 @@ import {
   dnsAddress,
   dnsReplicasOf,
   fakeNodesAddress,
-  fakeNodesRange,
-  groupRange,
   ordinals,
   provisionerAddress,
   schedulerAddress,
@@ -52,10 +50,10 @@ export function planTopology(config: LabConfig, paths: LabPaths): Topology {
     ...nodesOf(config).map(({ name, address }) => ({ name, address, kind: "node" as const })),
     ...(config.fakeNodes === undefined
       ? []
-      : [{ name: "fake-nodes", address: fakeNodesAddress, kind: "control-plane" as const, range: fakeNodesRange }]),
+      : [{ name: "fake-nodes", address: fakeNodesAddress, kind: "control-plane" as const, range: labRanges.fakeNodes }]),
     ...(config.nodeGroups === undefined
       ? []
-      : [{ name: "node-autoscaler", address: autoscalerAddress, kind: "control-plane" as const, range: groupRange }]),
+      : [{ name: "node-autoscaler", address: autoscalerAddress, kind: "control-plane" as const, range: labRanges.fakeGroupNodes }]),
     ...(config.hasChaosMesh ? [{ name: "chaos-mesh", address: chaosMeshAddress, kind: "control-plane" as const }] : []),
     ...(hasProvisioner ? [{ name: "provisioner", address: provisionerAddress, kind: "control-plane" as const }] : []),
   ];

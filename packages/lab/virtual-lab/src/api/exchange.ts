@@ -1,4 +1,5 @@
 // One HTTP request to an API server's REST front, without a socket. The response is a sequence of frames.
+
 import { newRequestEntityTooLarge } from "@lenj/apimachinery";
 import type { APIServer } from "@lenj/apiserver/assembly";
 import type { InProcessUser } from "@lenj/apiserver/in-process-client";
@@ -6,6 +7,7 @@ import { BoundedQueue } from "@lenj/base";
 import { allocBytes, concatBytes, decodeUTF8, encodeUTF8 } from "@lenj/base/bytes";
 import { unavailableError } from "@lenj/client";
 import type { ExecRequest, RawRequest, RawResponse } from "@lenj/client/raw/transport";
+import { addressPlan } from "@lenj/lab";
 
 export type Exchange = Parameters<APIServer["rest"]["serve"]>[0];
 type Headers = RawResponse["headers"];
@@ -51,7 +53,7 @@ export class FramedExchange implements Exchange {
   readonly rawQuery: string;
   readonly query: URLSearchParams;
   readonly headerValues: Map<string, readonly string[]>;
-  readonly remoteAddress = "10.200.0.1";
+  readonly remoteAddress = addressPlan.address;
   readonly clientCertificate = { verified: true, commonName: administrator.name, organizations: administrator.groups, raw: allocBytes(0) };
   hasStarted = false;
   readonly #responseHeaders: Record<string, string> = {};

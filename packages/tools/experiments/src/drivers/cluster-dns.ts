@@ -8,8 +8,11 @@ const lengthBytes = 2;
 export class ClusterDNS {
   #domain: string | undefined;
 
-  /** The connection ends when `signal` aborts. */
-  constructor(readonly connect: (address: string, signal: AbortSignal) => Promise<Duplex>) {}
+  /** `server` is the cluster IP of the DNS Service. The connection ends when `signal` aborts. */
+  constructor(
+    readonly server: string,
+    readonly connect: (address: string, signal: AbortSignal) => Promise<Duplex>,
+  ) {}
 
   /** The IPv4 addresses of `host`, by the search path of a pod in `namespace`. */
   async resolve(host: string, namespace: string, signal: AbortSignal): Promise<readonly string[]> {
@@ -28,13 +31,13 @@ export class ClusterDNS {
 
   /** From the name of the DNS Service itself. */
   async #findDomain(signal: AbortSignal): Promise<string> {
-    const name = `${addressPlan.dnsServiceIP.split(".").reverse().join(".")}.in-addr.arpa`;
+    const name = `${this.server.split(".").reverse().join(".")}.in-addr.arpa`;
     const [answer] = await this.#ask({ name, type: "PTR" }, signal);
     return (answer?.type === "PTR" && /\.svc\.(.+)/.exec(answer.data)?.[1]) || addressPlan.clusterDomain;
   }
 
   async #ask(question: Question, signal: AbortSignal): Promise<readonly Answer[]> {
-    const socket = await this.connect(`${addressPlan.dnsServiceIP}:53`, signal);
+    const socket = await this.connect(`${this.server}:53`, signal);
     socket.write(streamEncode({ type: "query", id: 1, flags: RECURSION_DESIRED, questions: [question] }));
     let received = Buffer.alloc(0);
     // Leaving the loop destroys the socket.

@@ -32,8 +32,9 @@ export class ClusterNetwork implements Network {
     this.#names = new ServiceNames(ports);
   }
 
-  useClusterDNS(): void {
-    this.#dns = new ClusterDNS((address, signal) => this.connect(address, "", signal));
+  async useClusterDNS(): Promise<void> {
+    const [server = ""] = await this.#names.resolve("kube-dns", "kube-system");
+    this.#dns = new ClusterDNS(server, (address, signal) => this.connect(address, "", signal));
   }
 
   async prepare(address: string): Promise<void> {

@@ -1,7 +1,9 @@
 // Load and probes come from no pod, so a NetworkPolicy that admits only pods drops them.
+
 import { compileLabelSelector } from "@lenj/apimachinery";
-import { attempt, parseIPRange } from "@lenj/base";
+import { attempt, hostAddressAt, parseIPRange } from "@lenj/base";
 import { objectName, resources } from "@lenj/client";
+import { addressPlan } from "@lenj/lab";
 import type { corev1, networkingv1 } from "@lenj/proto/k8s";
 import type { Experiment } from "../experiment.js";
 import { abridge } from "../judge/findings.js";
@@ -11,8 +13,8 @@ import { listTimeoutMs } from "./recovery.js";
 import { withDeadline } from "./waiting.js";
 
 /** It has the lab's own address in each backend, and no node or pod. */
-const sourceRange = "10.200.0.0/24";
-const sources = ["10.200.0.1/32", "10.200.0.80/32"].map((text) => parseIPRange(text).first);
+const sourceRange = `${hostAddressAt(0, 0)}/24`;
+const sources = [addressPlan.address, addressPlan.ingressAddress].map((address) => parseIPRange(`${address}/32`).first);
 
 function hasSource(cidr = ""): boolean {
   const range = attempt(() => parseIPRange(cidr));

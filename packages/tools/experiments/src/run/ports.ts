@@ -59,7 +59,7 @@ export interface RunPorts {
 /** An address is HOST:PORT, as a pod in `namespace` would write it. */
 export interface Network {
   /** From now on, each connection looks up its host in cluster DNS, and not through the API. Absent in a simulation. */
-  useClusterDNS?(): void;
+  useClusterDNS?(): Promise<void>;
   /** A round trip to the relay that all connections pass. It does not enter the lab's network. */
   pingRelay?(signal: AbortSignal): Promise<void>;
   /** Starts what a connection to `address` needs, so that the first one does not take longer. */

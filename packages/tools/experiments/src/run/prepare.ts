@@ -45,7 +45,7 @@ export async function prepareRun(
   const isVolatile = [...experiment.faults, ...(experiment.random?.choices ?? [])].some(({ faults }) => faults.some(needsVolatileVolumes));
   const session = own(await ports.lab.openSession(isVolatile ? { volatileNamespace: experiment.namespace ?? "" } : {}));
   own(ports.network);
-  if (disturbsDNS(experiment)) ports.network.useClusterDNS?.();
+  if (disturbsDNS(experiment)) await ports.network.useClusterDNS?.();
   const checks = new Checks(ports);
   const actions = own(new Actions(ports, session, experiment.namespace));
   own({ close: () => actions.awaitApplies() });

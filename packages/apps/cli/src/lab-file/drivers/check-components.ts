@@ -6,7 +6,7 @@ import { isDeepStrictEqual } from "node:util";
 import { parseYAML } from "@lenj/apimachinery/yaml";
 import { emulationProblems } from "@lenj/apiserver/emulation";
 import { forbiddenLabels } from "@lenj/apiserver/node-labels";
-import { getOrInsert } from "@lenj/base";
+import { addressIn, getOrInsert } from "@lenj/base";
 import { readConfiguration } from "@lenj/kubelet/config-file";
 import { type ComponentSettings, type Components, flagOf, flagValue, isReplaceable, kindOfComponent, type ProcessSpec } from "@lenj/lab";
 import { ownProgram, readUserText } from "@lenj/lab/drivers";
@@ -137,7 +137,7 @@ function checkKubeletFile(file: string, isNew: boolean): void {
 }
 
 /** The lab's Services have fixed addresses, and a cluster keeps the ranges that it began with. `last` is undefined for a new lab. */
-export function checkAddressRanges(components: Components, last: Components | undefined): string[] {
+export function checkAddressRanges(components: Components, last: Components | undefined, services: string): string[] {
   const valuesOf = (some: Components, flag: string): string[] =>
     Object.values(some).flatMap(({ args = [] }) => flagValue({ args }, flag) ?? []);
   const mask = valuesOf(components, "node-cidr-mask-size").find((value) => Number(value) > 29);
@@ -147,9 +147,12 @@ export function checkAddressRanges(components: Components, last: Components | un
     return ["service-cluster-ip-range", "cluster-cidr"]
       .filter((flag) => valuesOf(components, flag).some((value) => !valuesOf(last, flag).includes(value)))
       .map((flag) => `--${flag} does not change the address ranges of an existing cluster`);
-  const wrong = valuesOf(components, "service-cluster-ip-range").find((value) => !value.startsWith("10.96.0.0/"));
+  const first = addressIn(services, 0);
+  const wrong = valuesOf(components, "service-cluster-ip-range").find((value) => !value.startsWith(`${first}/`));
   if (wrong === undefined) return [];
-  throw new Error(`Cannot use --service-cluster-ip-range=${wrong}: it must begin at 10.96.0.0, where the lab's own Services are.`);
+  throw new Error(
+    `Cannot use --service-cluster-ip-range=${wrong}: it must begin at ${first}, where the lab's own Services are. Use --service-subnet.`,
+  );
 }
 
 /** Warns if the api-server's flags undo --eviction-after. */

@@ -1,4 +1,5 @@
 // The services of a Compose project: one for each host of the topology, and those that do a supervisor's work. Pure.
+import { hostAddressAt, labRanges } from "@lenj/base";
 import { readinessPath } from "../../status/component-flags.js";
 import { addressPlan, apiserverPorts, clusterAddress, dnsAddress, storePorts } from "../../topology/addresses.js";
 import { hostAddress } from "../../topology/host-access.js";
@@ -94,7 +95,7 @@ function planComponent(spec: ProcessSpec, address: string, { shape, ports, varia
       };
     case "apiserver": {
       // It calls webhooks and extension servers, which are pods.
-      const routes = [addressPlan.podCIDR, addressPlan.serviceCIDR].join(" ");
+      const routes = [labRanges.pods, labRanges.services].join(" ");
       return {
         ...base,
         environment: { ...base.environment, ROUTED_RANGES: routes, ROUTER: addressPlan.ingressAddress },
@@ -131,8 +132,8 @@ function planNode({ shape, variables }: ComposeSettings): Service {
     environment: {
       ...variables,
       ...allocatorEnvironmentOf("kubelet"),
-      SERVICE_RANGE: addressPlan.serviceCIDR,
-      LAB_RANGES: [fabricRange, addressPlan.serviceCIDR, addressPlan.podCIDR].join(),
+      SERVICE_RANGE: labRanges.services,
+      LAB_RANGES: [labRanges.hosts, labRanges.services, labRanges.pods].join(),
       CLUSTER_DNS: dnsAddress(1),
       ...Object.fromEntries(commands),
     },
@@ -196,7 +197,5 @@ function planHelpers({ state, ports, published, nodePorts }: ComposeSettings): R
   };
 }
 
-const fabricRange = `${addressPlan.address.replace(/\d+$/, "0")}/${addressPlan.prefixLength}`;
-
 /** Docker's own addresses stay apart from those of the topology, and its gateway is the host. */
-export const fabric = { ipam: { config: [{ subnet: fabricRange, ip_range: "10.200.2.0/24", gateway: hostAddress }] } };
+export const fabric = { ipam: { config: [{ subnet: labRanges.hosts, ip_range: `${hostAddressAt(2, 0)}/24`, gateway: hostAddress }] } };

@@ -1,5 +1,6 @@
 import type { LinkQuality } from "@lenj/faults";
 import type { HitCounters } from "../backend.js";
+import type { PodRouteTable } from "../namespaces/network/drivers/pod-route-table.js";
 import type { HostFlow } from "../namespaces/network/host-flows.js";
 import type { CountedPackets } from "../network-faults.js";
 import type { Link } from "./partitions.js";
@@ -18,5 +19,5 @@ export interface LabNetwork {
   countPackets(host: string, which: CountedPackets): Promise<HitCounters>;
   flows(): Promise<HostFlow[]>;
   /** Absent if pods have no network. */
-  routePods?(podCIDRs: readonly string[], nodeAddress: string): Promise<void>;
+  readonly podRoutes?: PodRouteTable;
 }

@@ -1,13 +1,15 @@
 // Tries the features that labs use. Kernel features are tried in temporary namespaces, so nothing on the host changes.
+
 import { execFile } from "node:child_process";
 import { closeSync, existsSync, openSync, readFileSync } from "node:fs";
 import { homedir, release } from "node:os";
 import { findProgram } from "@lenj/base/programs";
 import { inNewNamespaces } from "../../backends/namespaces/drivers/lab-namespaces.js";
 import { probeSlirp } from "../../backends/namespaces/network/drivers/slirp.js";
-import { bridgeTable } from "../../backends/namespaces/network/filter-rules.js";
+import { formatBridgeTable } from "../../backends/namespaces/network/filter-rules.js";
 import { probeControllers } from "../../backends/namespaces/nodes/drivers/cgroups.js";
 import { unfitFileSystemAt } from "../../backends/namespaces/nodes/drivers/runtime-storage.js";
+import { rangesOf } from "../../topology/ranges.js";
 import {
   type Check,
   type DockerConfigProblem,
@@ -29,7 +31,7 @@ const dockerMsMax = 30_000;
 const kernelProbes: Readonly<Record<Exclude<KernelFeature, "namespaces">, string>> = {
   links: "ip link add lenj-bridge type bridge && ip link add lenj-a type veth peer name lenj-b",
   nftables: "echo 'table ip lenj { chain out { type nat hook postrouting priority 0; masquerade; }; }' | nft -f -",
-  bridgeFamily: `echo '${bridgeTable}' | nft -f -`,
+  bridgeFamily: `echo '${formatBridgeTable(rangesOf())}' | nft -f -`,
   overlay: "cd /run && mkdir lower upper work && mount -t overlay -o lowerdir=lower,upperdir=upper,workdir=work lenj-probe /run/lower",
 };
 

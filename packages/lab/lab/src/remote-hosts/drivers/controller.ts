@@ -2,6 +2,7 @@
 //
 // Owns:  what the lab remembers of other machines (machines.json), and the links to them, which end with the lab's world.
 // M1. A node that is deleted while its kubelet lives registers again; its machine is forgotten when it has not for `forgetAfterMs`.
+
 import { randomInt } from "node:crypto";
 import { type Clock, defined, delay, getOrInsert, ignoring, type Logger, Notifier, type Random } from "@lenj/base";
 import { readStateFile, writeDurably } from "@lenj/base/durable";
@@ -12,8 +13,9 @@ import { type LabChannel, supervisorMethods } from "../../api/drivers/lab-channe
 import { insideNetwork } from "../../backends/namespaces/drivers/lab-namespaces.js";
 import { run } from "../../host/drivers/run.js";
 import { type Lab, readLabPid } from "../../state/drivers/lab-state.js";
-import { clusterAddress, podCIDROf } from "../../topology/addresses.js";
+import { clusterAddress } from "../../topology/addresses.js";
 import type { RemoteLink } from "../../topology/config.js";
+import { rangesOf } from "../../topology/ranges.js";
 import { approvalOfRemoteNode, isRemoteNodeRequest } from "../approval.js";
 import {
   formatLink,
@@ -133,8 +135,8 @@ export class RemoteHostController {
       port: vxlanPort,
       address: remoteNodeAddress(ordinal),
       apiserver: clusterAddress(config),
-      podCIDR: podCIDROf(config),
-      ...defined({ hasIPv6: config.hasIPv6, clock: config.clock }),
+      podCIDR: config.podSubnet ?? rangesOf(config).pods[0],
+      ...defined({ serviceCIDR: config.serviceSubnet, hasIPv6: config.hasIPv6, clock: config.clock }),
     };
     const text = JSON.stringify(link);
     if (metadata?.annotations?.[linkAnnotation] === text) return;

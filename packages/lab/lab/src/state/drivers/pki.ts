@@ -28,6 +28,7 @@ import { runsUpstream } from "../../topology/component-settings.js";
 import type { LabConfig, LabPaths } from "../../topology/config.js";
 import { ingressAccount } from "../../topology/ingress-objects.js";
 import { controlPlaneNodesOf, nodesOf } from "../../topology/nodes.js";
+import { rangesOf } from "../../topology/ranges.js";
 import { withOwnContext } from "../user-kubeconfig.js";
 import { CredentialFiles } from "./credential-files.js";
 import { contextNameOf } from "./known-labs.js";
@@ -109,7 +110,7 @@ function leaves(config: LabConfig): Leaf[] {
       ipAddresses: [
         ...local.ipAddresses,
         ...new Set([...ordinals(config.apiservers ?? 1).map(apiserverAddress), clusterAddress(config)]),
-        addressPlan.kubernetesServiceIP,
+        rangesOf(config).kubernetes,
         ...kindNames.filter((name) => isIP(name) !== 0),
       ],
       usages: ["server"],

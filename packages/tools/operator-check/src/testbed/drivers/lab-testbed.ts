@@ -1,6 +1,6 @@
 // A running lab as the testbed. The operator runs on the lab's network, where it reaches pods, Services and the cluster's DNS.
 import { type KubeObject, resources } from "@lenj/client";
-import { addressPlan } from "@lenj/lab";
+import { addressPlan, rangesOf } from "@lenj/lab";
 import { insideNetwork } from "@lenj/lab/backends";
 import { readOwnLab } from "@lenj/lab/drivers";
 import type { authenticationv1 } from "@lenj/proto/k8s";
@@ -68,7 +68,7 @@ export async function startLabTestbed(check: Check, state: string, { directory, 
     await run.settle();
     run.onChange = onChange;
     return {
-      ...commonParts(check, { directory, administrator, relay, nameserver: addressPlan.dnsServiceIP }),
+      ...commonParts(check, { directory, administrator, relay, nameserver: rangesOf(readOwnLab(state).config).dns }),
       upstream: await credentialsOf(check, installation),
       isVirtual: false,
       onCreated: run.claim,

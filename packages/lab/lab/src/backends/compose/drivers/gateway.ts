@@ -1,10 +1,11 @@
 // The gateway container: the host's way into a Compose lab. On Docker Desktop, the host can reach only published ports.
 //
 // Owns:  a proxy, the ingress proxy, and the listeners for Ingresses, published Services and tunnels. They end with the container.
+
 import { timingSafeEqual } from "node:crypto";
 import { createServer as createHTTPServer } from "node:http";
 import { createServer, type Socket } from "node:net";
-import { SystemClock, SystemRandom } from "@lenj/base";
+import { labRanges, SystemClock, SystemRandom } from "@lenj/base";
 import { createApiClient, loadKubeconfig } from "@lenj/client";
 import { createLogger } from "@lenj/component-base";
 import { openTunnel } from "../../../api/drivers/tunnels.js";
@@ -35,7 +36,7 @@ export async function serveGateway({ config, paths }: Lab, nodePorts: readonly n
     });
   };
   // Packets need a route before the proxy's rules rewrite their destination.
-  await run("ip", ["route", "replace", addressPlan.serviceCIDR, "dev", "eth0", "src", address]);
+  await run("ip", ["route", "replace", labRanges.services, "dev", "eth0", "src", address]);
   await run("ip", ["route", "replace", "local", addressPlan.gatewayRange, "dev", "lo"]);
   supervise("proxy", Gateway.argsOf(paths)).start();
 

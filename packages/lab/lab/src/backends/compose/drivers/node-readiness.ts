@@ -1,4 +1,5 @@
 // The health check of a node's container: the lab's conditions (status/drivers/conditions.ts), as far as this node's pods need them.
+
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { attempt, messageOf, SystemClock } from "@lenj/base";
@@ -9,6 +10,7 @@ import type { Component } from "../../../status/component-flags.js";
 import { ConditionObserver } from "../../../status/drivers/conditions.js";
 import { connectDirectly, probeMsMax } from "../../../status/drivers/probes.js";
 import type { LabNode } from "../../../topology/nodes.js";
+import { rangesOf } from "../../../topology/ranges.js";
 import { probeDNSService } from "../../namespaces/network/drivers/service-probe.js";
 import { flagFileOf } from "../status.js";
 import { composeNodeProcesses, mountPoints, nodeReadinessPort, planComposeTopology } from "../topology.js";
@@ -37,7 +39,7 @@ export async function serveNodeReadiness(node: LabNode, startedAtMs: number): Pr
       awaitsPods: true,
       connect: connectDirectly,
       readLog: () => "",
-      probeDNSService: (_, name) => probeDNSService("/proc/self/ns/net", name, 0),
+      probeDNSService: (_, name) => probeDNSService("/proc/self/ns/net", rangesOf().dns, name, 0),
     });
     return conditions.filter(({ isMet, isOptional }) => !isMet && !isOptional).map(({ message }) => message);
   };

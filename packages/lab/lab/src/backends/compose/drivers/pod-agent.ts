@@ -1,6 +1,7 @@
 // Injects faults into the pods of one node's container, for pod-agents.ts. Requests and responses are JSON lines.
 //
 // A1. It clears its faults when its standard input closes, so they end even if the lab's server on the host is killed.
+
 import { hostname } from "node:os";
 import { createInterface } from "node:readline";
 import { getOrInsert, KeyedLock, messageOf, SystemClock, singleFlight } from "@lenj/base";
@@ -11,6 +12,7 @@ import { runtimeSocket } from "../../../topology/nodes.js";
 import type { HitCounters, ObjectFaultHandler } from "../../backend.js";
 import { podFaultHandlers } from "../../faults/pods/drivers/injectors.js";
 import { localPods } from "../../faults/pods/drivers/local-pods.js";
+import { defaultPeerGroups } from "../../faults/pods/drivers/peers.js";
 import type { PodHost } from "../../faults/pods/drivers/running-pod.js";
 import type { SelectablePods } from "../../faults/pods/drivers/select-pods.js";
 
@@ -36,6 +38,7 @@ export async function servePodAgent(kubeconfig: string): Promise<void> {
   const host: PodHost = {
     client: await createApiClient(await loadKubeconfig(kubeconfig), { clock: new SystemClock() }),
     initPidOf: (node) => (node === hostname() ? process.pid : undefined),
+    peerGroups: defaultPeerGroups,
     runtimeSocket: new URL(runtimeSocket).pathname,
   };
   const handlers = podFaultHandlers(host);

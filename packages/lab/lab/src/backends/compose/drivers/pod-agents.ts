@@ -11,6 +11,7 @@ import type { corev1 } from "@lenj/proto/k8s";
 import { LabError } from "../../../api/errors.js";
 import { type HitCounters, type ObjectFaultHandlers, PartialChangeError } from "../../backend.js";
 import { mapInjectors } from "../../faults/pods/drivers/injectors.js";
+import { defaultPeerGroups } from "../../faults/pods/drivers/peers.js";
 import { agoMsOf } from "../../faults/pods/drivers/pod-faults.js";
 import { readPod } from "../../faults/pods/drivers/running-pod.js";
 import { selectPods } from "../../faults/pods/drivers/select-pods.js";
@@ -46,7 +47,7 @@ export class PodAgents {
   ) {}
 
   readonly handlers: ObjectFaultHandlers = mapInjectors((injector) => ({
-    check: (fault) => injector.check?.(fault),
+    check: (fault) => injector.check?.(fault, { peerGroups: defaultPeerGroups }),
     inject: async (fault) => {
       const agent = this.#agentOf(await readPod(this, fault.target), await this.#nodes());
       const injection = { agent, key: ++this.#keyCount, hits: {} };

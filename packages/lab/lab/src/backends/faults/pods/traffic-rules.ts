@@ -29,7 +29,7 @@ export const trafficChains = ["sent", "received"] as const;
 /** After the proxy's NetworkPolicies. */
 const firstPriority = 50;
 
-const familyOf = (address: string): string => (address.includes(":") ? "ip6" : "ip");
+const familyOf = (address: string): "ip" | "ip6" => (address.includes(":") ? "ip6" : "ip");
 
 const sides = {
   out: { chain: "sent", pod: "s", peer: "d", asClient: "original", local: "meta oif 0" },
@@ -49,7 +49,7 @@ function formatMaskedRules({ addresses, hostIP, peers = [], direction }: Traffic
   return sidesOf(direction).flatMap(({ pod, peer, local }) =>
     addresses.flatMap((address) => {
       const ip = familyOf(address);
-      const matches = [`${ip} ${peer}addr ${nodeRanges.find((range) => familyOf(range) === ip)}`, ...(hasLocalPeer ? [local] : [])];
+      const matches = [`${ip} ${peer}addr { ${nodeRanges[ip].join(", ")} }`, ...(hasLocalPeer ? [local] : [])];
       return matches.map((match) => `${ip} ${pod}addr ${address} ${match} goto ${maskedCounter}`);
     }),
   );

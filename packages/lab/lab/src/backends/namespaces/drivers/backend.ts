@@ -6,9 +6,11 @@ import { listenPrivately } from "../../../api/drivers/lab-server.js";
 import { openTunnel, originHeader } from "../../../api/drivers/tunnels.js";
 import { tunnelSocketOf } from "../../../topology/config.js";
 import { containerdSocket, runtimeSocket } from "../../../topology/nodes.js";
+import { rangesOf } from "../../../topology/ranges.js";
 import { faultHandlersOf } from "../../faults/nodes-and-components/drivers/handlers.js";
 import { podFaultHandlers } from "../../faults/pods/drivers/injectors.js";
 import { localPods } from "../../faults/pods/drivers/local-pods.js";
+import { ownPeerGroupsOf } from "../../faults/pods/drivers/peers.js";
 import type { PodHost } from "../../faults/pods/drivers/running-pod.js";
 import { selectPods } from "../../faults/pods/drivers/select-pods.js";
 import { type BackendParts, serveBackend } from "../../supervision/drivers/serve-backend.js";
@@ -35,6 +37,7 @@ export async function serveSupervisor(parts: SupervisorParts): Promise<() => voi
   const pods: PodHost = {
     client: parts.client,
     initPidOf: (node) => supervisor.initPidOf(node),
+    peerGroups: () => new Map(ownPeerGroupsOf(rangesOf(supervisor.config))),
     runtimeSocket: new URL(supervisor.config.containerRuntime === "containerd" ? containerdSocket : runtimeSocket).pathname,
     hostsDirectory: paths.hosts,
   };

@@ -151,7 +151,7 @@ async function succeeds({ progress }: BringUpOptions, what: string, call: () => 
 async function ensureClusterObjects(options: BringUpOptions): Promise<void> {
   const { client, config, signal } = options;
   const optional = [...(config.hasSystemPods ? systemPodObjects(config) : []), ...(config.upstream ? upstreamKubeletObjects() : [])];
-  const writes = [...clusterObjects(), ...ingressObjects(), ...optional].map(
+  const writes = [...clusterObjects(config), ...ingressObjects(), ...optional].map(
     ({ resource, object }) =>
       () =>
         ensureObject(client, { resource, object: config.kind ? asInKind(object) : object }, { signal }),

@@ -16,7 +16,6 @@ import { systemPath } from "../../../host/drivers/run.js";
 import { inDelegatedScope } from "../../../host/drivers/systemd-scope.js";
 import { asLabRoot, isRoot, readSystemFile } from "../../../host/drivers/user-namespace.js";
 import { describeStopped, type Lab, labMark, readLabPid, writeLabPid } from "../../../state/drivers/lab-state.js";
-import { podRangesOf } from "../../../topology/addresses.js";
 import { allocatorEnvironmentOf } from "../../../topology/node-flags.js";
 import { handOver, type NamedListener, rejectUntilServed } from "../../supervision/drivers/hand-over.js";
 import { addGuardRoutes, removeGuardRoutes } from "../network/drivers/guard-routes.js";
@@ -61,7 +60,7 @@ export async function listenLocally(port: number): Promise<Server> {
 
 /** Starts the supervisor in namespaces of its own and hands it the listeners. Resolves when it has taken over. */
 export async function startNamespaces(lab: Lab, listeners: readonly NamedListener[]): Promise<void> {
-  if (isRoot()) await addGuardRoutes(podRangesOf(lab.config));
+  if (isRoot()) await addGuardRoutes(lab.config);
   const log = openSync(`${lab.paths.logs}/supervisor.log`, "a", 0o600);
   // It calls nobody outside, and would parse the user's authorities at its start.
   const env = { ...process.env, PATH: systemPath(), ...allocatorEnvironmentOf("supervisor"), NODE_EXTRA_CA_CERTS: undefined };

@@ -1,6 +1,8 @@
 // Serves the lab's images: the nodes' mirror, and the registry that users push to, on the lab's network and on the host's loopback.
+
 import { once } from "node:events";
 import { createServer, type Server } from "node:net";
+import { hostAddressAt } from "@lenj/base";
 import { type PullRequestQueue, serveLocalRegistry, serveRegistry } from "@lenj/images";
 import { run } from "../../../host/drivers/run.js";
 import type { Lab } from "../../../state/drivers/lab-state.js";
@@ -12,7 +14,7 @@ const advice =
   "the lab's nodes reach no other registry; bring the image in with `lenj image pull NAME` or `lenj image load ARCHIVE` (from `docker save`), or restart with `lenj up --pull-through`";
 
 /** Stands for the registry's container in Docker's network of kind. deploy/kind-action gives it a DNS name. */
-const kindRegistry = { address: "10.200.0.5", port: 5000 } as const;
+const kindRegistry = { address: hostAddressAt(0, 5), port: 5000 } as const;
 
 /** The lab's network must exist. `onHost` is the listener on the host's loopback. Returns the function that stops all servers. */
 export async function serveRegistries(lab: Lab, pulls: PullRequestQueue, onHost: Server | undefined): Promise<() => Promise<void>> {

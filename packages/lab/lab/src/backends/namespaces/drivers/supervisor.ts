@@ -11,7 +11,6 @@ import { sizeOf } from "@lenj/node-autoscaler/groups";
 import type { EventLog } from "../../../events/drivers/event-log.js";
 import { nodeArgs, ownProgram } from "../../../host/drivers/own-programs.js";
 import { run } from "../../../host/drivers/run.js";
-import { remoteBridgeAddress } from "../../../remote-hosts/link.js";
 import { addressPlan as addresses } from "../../../topology/addresses.js";
 import type { LabConfig, LabPaths } from "../../../topology/config.js";
 import { volumeDirectory } from "../../../topology/control-plane.js";
@@ -108,11 +107,7 @@ export class Supervisor extends LabSupervisor {
       "-c",
       "echo 1 > /proc/sys/net/ipv4/ip_forward; echo 1 > /proc/sys/net/ipv6/conf/all/forwarding || true; echo 0 > /proc/sys/net/ipv4/conf/all/send_redirects; echo 0 > /proc/sys/net/ipv4/conf/default/send_redirects",
     ]);
-    this.network = await BridgeNetwork.create(this.topology.hosts, {
-      partAddress: this.config.member && remoteBridgeAddress(this.config.member.link),
-      hasIPv6: this.config.hasIPv6 === true,
-      hasEgress: this.config.hasEgress === true,
-    });
+    this.network = await BridgeNetwork.create(this.topology.hosts, this.config);
     // Everything waits for the control plane, which needs no node.
     for (const host of this.topology.hosts)
       if (host.kind === "control-plane") for (const process of this.processesOf(host.name)) process.start();

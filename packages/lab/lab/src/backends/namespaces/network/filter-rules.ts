@@ -1,21 +1,26 @@
 // The nftables rules for partitions and packet loss. Hosts are named by their ports on the bridge. Pure.
 //
 // Normally the bridge drops the packets. Kernels without the bridge family, such as WSL2's, have each receiver drop them by the sender's MAC address.
-import { addressPlan } from "../../../topology/addresses.js";
+import { hostAddressAt } from "@lenj/base";
+import type { Ranges } from "../../../topology/ranges.js";
 import { lossMatch } from "../../faults/network/link-plan.js";
 
 /** Stands for the bridge's own interface, where the ingress, load balancers and experiments send from. */
 export const bridgePort = "bridge";
 
-/** Of what passes the bridge's own interface, loss applies to pods, egress and the host's ports, but not to the registry or `lenj` commands. */
-const beyondLab = `!= { 10.200.0.0/31, 10.200.0.4-10.200.255.255, ${addressPlan.serviceCIDR}, ${addressPlan.widePodCIDR} }`;
-const lossyMatches = (side: "s" | "d", other: "s" | "d"): string[] => [
-  `ip ${side}addr ${addressPlan.widePodCIDR}`,
-  `ip6 ${side}addr ${addressPlan.podCIDRIPv6}`,
-  `ip ${side}addr != ${addressPlan.widePodCIDR} ip ${other}addr ${beyondLab}`,
-];
-/** The packets between a host and the bridge's own interface that can be lost. No packet matches twice. */
-const lossy = { fromHost: lossyMatches("s", "d"), toHost: lossyMatches("d", "s") };
+/**
+ * The packets between a host and the bridge's own interface that can be lost: those of pods, egress and the host's ports, but not of the
+ * registry or `lenj` commands. No packet matches twice.
+ */
+function lossyOf({ pods: [ipv4, ipv6], services }: Ranges): Record<"fromHost" | "toHost", string[]> {
+  const hosts = `${hostAddressAt(0, 0)}/31, ${hostAddressAt(0, 4)}-${hostAddressAt(255, 255)}`;
+  const matches = (side: "s" | "d", other: "s" | "d"): string[] => [
+    `ip ${side}addr ${ipv4}`,
+    ...(ipv6 === undefined ? [] : [`ip6 ${side}addr ${ipv6}`]),
+    `ip ${side}addr != ${ipv4} ip ${other}addr != { ${hosts}, ${services[0]}, ${ipv4} }`,
+  ];
+  return { fromHost: matches("s", "d"), toHost: matches("d", "s") };
+}
 
 export interface Drops {
   readonly blocked: readonly (readonly [from: string, to: string])[];
@@ -38,17 +43,17 @@ export const parseCounters = (listing: string): [name: string, packets: number][
 const jumps = (matches: readonly string[]): string => matches.map((match) => `${match} jump loss;`).join(" ");
 
 /** The chains run before br_netfilter, which has priority 0 and skips other hooks of that priority, depending on their order. */
-export const bridgeTable = `table bridge lenj {
+export const formatBridgeTable = (ranges: Ranges): string => `table bridge lenj {
   chain blocked { }
   chain unheard { }
   chain unreached { }
   chain loss { }
-  chain input { type filter hook input priority -200; policy accept; jump unheard; ${jumps(lossy.fromHost)} }
-  chain output { type filter hook output priority -200; policy accept; jump unreached; ${jumps(lossy.toHost)} }
+  chain input { type filter hook input priority -200; policy accept; jump unheard; ${jumps(lossyOf(ranges).fromHost)} }
+  chain output { type filter hook output priority -200; policy accept; jump unreached; ${jumps(lossyOf(ranges).toHost)} }
   chain forward { type filter hook forward priority -200; policy accept; jump blocked; jump loss; }
 }`;
 
-/** Replaces the content of `bridgeTable` in one transaction. */
+/** Replaces the content of that table in one transaction. */
 export function formatBridgeRules({ blocked, lossPercent }: Drops): string {
   const matchOf = (from: string, to: string): string => {
     if (to === bridgePort) return `unheard iifname "${from}"`;
@@ -65,7 +70,13 @@ export function formatBridgeRules({ blocked, lossPercent }: Drops): string {
 }
 
 /** Replaces the table in one receiver's network namespace. The chain runs before defragmentation and connection tracking. */
-export function formatReceiverRules(receiver: string, { blocked, lossPercent }: Drops, macOf: (port: string) => string): string {
+export function formatReceiverRules(
+  receiver: string,
+  { blocked, lossPercent }: Drops,
+  macOf: (port: string) => string,
+  ranges: Ranges,
+): string {
+  const lossy = lossyOf(ranges);
   // With br_netfilter, the bridge's namespace also sees the packets between hosts.
   const arrives = receiver === bridgePort ? `ether daddr ${macOf(bridgePort)}` : 'iifname "eth0"';
   const sendersOf = (port: string): string[] => {

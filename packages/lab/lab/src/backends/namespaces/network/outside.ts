@@ -1,13 +1,18 @@
 // The link by which a lab reaches what its host reaches, and how to see that it works. Pure.
-import { podCIDROf } from "../../../topology/addresses.js";
+
+import { addressIn } from "@lenj/base";
+import { addressPlan } from "../../../topology/addresses.js";
 import type { LabConfig } from "../../../topology/config.js";
 import { forwarderAddress, type HostRelay, hostAddress, hostRelaysOf, kindClustersAddress } from "../../../topology/host-access.js";
+import { rangesOf } from "../../../topology/ranges.js";
 
 /** The name of the lab's end. */
 export const outsideDevice = "outside";
 
+const egressAt = (offset: number): string => addressIn(addressPlan.egressRange, offset);
+
 /** slirp4netns takes .2 for the gateway and .3 for its DNS forwarder. */
-export const slirpLink = { range: "10.201.0.0/24", gateway: "10.201.0.2", address: "10.201.0.100" } as const;
+export const slirpLink = { range: `${egressAt(0)}/24`, gateway: egressAt(2), address: egressAt(100) } as const;
 
 export interface OutsideLink {
   readonly device: string;
@@ -21,7 +26,7 @@ export interface OutsideLink {
 /** The veth pair of a root lab on a host without slirp4netns. Each lab has its own range, which follows from its ID. */
 export function outsideLink(labID: string): OutsideLink {
   const first = (Number.parseInt(labID.slice(0, 4), 16) & 0x3fff) << 2;
-  const at = (offset: number): string => `10.201.${first >> 8}.${(first & 255) + offset}`;
+  const at = (offset: number): string => egressAt(first + offset);
   return { device: `lenj-${labID.slice(0, 8)}`, table: `lenj-${labID}`, range: `${at(0)}/30`, gateway: at(1), address: at(2) };
 }
 
@@ -36,7 +41,7 @@ export const formatMasquerade = (table: string, match: string): string =>
  * and Services lead to the bridge, and there is no IPv6 default route.
  */
 export function formatHostRoutes(config: LabConfig): string {
-  const neverOutside = ["0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "10.201.0.0/16", podCIDROf(config)];
+  const neverOutside = ["0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", addressPlan.egressRange, rangesOf(config).pods[0]];
   return [
     "link set lo up",
     ...[hostAddress, forwarderAddress, ...(config.kind === undefined ? [] : [kindClustersAddress])].map(

@@ -18,7 +18,7 @@ export function findFormerNodes(
     if (labels[groupLabel] === prefix) return !groups.includes(prefix);
     if (`${prefix}-` === (config.fakeNodePrefix ?? "fake-"))
       return hasFakeNodeLabel(migrateNodeLabels(labels)) && ordinal > (config.fakeNodes ?? 0);
-    return absent.some((n) => name === nodeName(n, config) && status?.addresses?.some(({ address }) => address === nodeAddress(n)));
+    return absent.some((n) => name === nodeName(n, config) && status?.addresses?.some(({ address }) => address === nodeAddress(n, config)));
   };
   return nodes.filter(isFormer).map(({ metadata }) => metadata?.name ?? "");
 }

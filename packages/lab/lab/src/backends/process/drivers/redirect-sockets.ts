@@ -3,9 +3,10 @@
 // R1. No connection to an address of the lab's hosts, pods or Services reaches the host's network, where that address may be someone else's.
 // R2. All other connections are left alone, such as one to a webhook on 127.0.0.1.
 // R3. A server for a lab address, or for all addresses, listens only on 127.0.0.1.
+
 import { type AddressInfo, isIPv4, Server, Socket, type TcpSocketConnectOpts } from "node:net";
-import { isInRange } from "@lenj/base";
-import { addressPlan } from "../../../topology/addresses.js";
+import { isInRange, labRanges } from "@lenj/base";
+import { widePodRange } from "../../../topology/ranges.js";
 
 export const loopback = "127.0.0.1";
 export const anyAddress = "0.0.0.0";
@@ -18,9 +19,9 @@ export interface Endpoint {
 /** A port on 127.0.0.1 that leads to the endpoint, or why there is none. */
 export type Route = number | "ECONNREFUSED" | "EHOSTUNREACH" | "ETIMEDOUT";
 
-const labRanges = [`${addressPlan.address}/${addressPlan.prefixLength}`, addressPlan.widePodCIDR, addressPlan.serviceCIDR];
+const ownRanges = [labRanges.hosts, widePodRange, labRanges.services];
 const isLabAddress = (host: unknown): host is string =>
-  typeof host === "string" && isIPv4(host) && labRanges.some((range) => isInRange(host, range));
+  typeof host === "string" && isIPv4(host) && ownRanges.some((range) => isInRange(host, range));
 
 export function redirectConnections(route: (endpoint: Endpoint) => Promise<Route>): void {
   const connect = Reflect.get(Socket.prototype, "connect") as (this: Socket, ...args: unknown[]) => Socket;

@@ -17,6 +17,7 @@ import { withSkew } from "../../faults/nodes-and-components/skewed-clock.js";
 import { StoreReplacement } from "../../namespaces/drivers/store-replacement.js";
 import type { ProcessOptions } from "../../namespaces/drivers/supervised-process.js";
 import { SupervisedProcess, sizeOf } from "../../namespaces/drivers/supervised-process.js";
+import type { PodRoutes } from "../../namespaces/network/drivers/pod-route-table.js";
 import { relayConnections } from "../../namespaces/network/drivers/relay.js";
 import type { HostFlow } from "../../namespaces/network/host-flows.js";
 import { ComponentRuns } from "../component-runs.js";
@@ -280,8 +281,14 @@ export abstract class LabSupervisor {
     return this.network?.flows() ?? Promise.resolve([]);
   }
 
-  routePods(podCIDRs: readonly string[], nodeAddress: string): Promise<void> {
-    return this.network?.routePods?.(podCIDRs, nodeAddress) ?? Promise.resolve();
+  /** Adds the routes to one node's pods. */
+  async routePods(podCIDRs: readonly string[], nodeAddress: string): Promise<void> {
+    await this.network?.podRoutes?.update((routes) => new Map([...routes, ...podCIDRs.map((range) => [range, nodeAddress] as const)]));
+  }
+
+  /** Replaces all routes to pods, also those of nodes on other hosts. */
+  async setPodRoutes(routes: PodRoutes): Promise<void> {
+    await this.network?.podRoutes?.update(() => routes);
   }
 
   /** Pids are the supervisor's own view; the command translates them. No ready nodes: the api-server did not answer. */

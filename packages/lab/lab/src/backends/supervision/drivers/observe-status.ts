@@ -1,4 +1,5 @@
 // The status of a supervisor's lab, as observed now.
+
 import { type ApiClient, resources } from "@lenj/client";
 import { isReady } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
@@ -16,6 +17,7 @@ import { parseStoreStatus, type StoreStatus } from "../../../status/store-status
 import { ordinals, storeAddress, storePorts } from "../../../topology/addresses.js";
 import { runsEtcd } from "../../../topology/component-settings.js";
 import { nodesOf } from "../../../topology/nodes.js";
+import { rangesOf } from "../../../topology/ranges.js";
 import { observeEgress } from "../../namespaces/network/drivers/outside.js";
 import { probeDNSService } from "../../namespaces/network/drivers/service-probe.js";
 import type { LabSupervisor } from "./lab-supervisor.js";
@@ -92,7 +94,7 @@ export class StatusObserver {
       connect: (to, signal) => (supervisor.isIsolated(to.address) ? Promise.reject(new Error("partitioned")) : connectDirectly(to, signal)),
       readCredentials: () => readAdminCredentials(supervisor.paths),
       readLog: (name) => supervisor.process(name).readLog(name),
-      probeDNSService: (node, name) => probeDNSService(`/run/netns/${node}`, name, this.#allowanceMs),
+      probeDNSService: (node, name) => probeDNSService(`/run/netns/${node}`, rangesOf(supervisor.config).dns, name, this.#allowanceMs),
       networkKey: JSON.stringify(supervisor.partitions.cuts),
     });
   }

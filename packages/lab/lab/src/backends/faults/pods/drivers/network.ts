@@ -19,9 +19,9 @@ import {
 } from "../traffic-rules.js";
 import { addTable, protectQueues, readCounters, runNft } from "./nft.js";
 import { type CreateLine, queuePackets, shapedBy } from "./packet-queue.js";
-import { Peers, rangesOf } from "./peers.js";
+import { Peers, peersOf } from "./peers.js";
 import type { PodInjector } from "./pod-faults.js";
-import type { RunningPod } from "./running-pod.js";
+import type { PodHost, RunningPod } from "./running-pod.js";
 import type { Undo } from "./undo.js";
 
 type NetworkFault = Fault<"partition" | "delay" | "loss" | "bandwidth">;
@@ -31,12 +31,12 @@ const random = new SystemRandom();
 const tableOrder = new KeyedLock();
 let tableCount = 0;
 
-function check({ type, from }: NetworkFault): void {
-  const invalid = from?.split(",").find((text) => (parsePodTarget(text) ?? rangesOf(text)) === undefined);
+function check({ type, from }: NetworkFault, host: Pick<PodHost, "peerGroups">): void {
+  const invalid = from?.split(",").find((text) => (parsePodTarget(text) ?? peersOf(text, host)) === undefined);
   if (invalid !== undefined)
     throw new LabError(
       "INVALID_ARGUMENT",
-      `Invalid ${type} fault: peer ${JSON.stringify(invalid)} must be pod/[NAMESPACE/]NAME, an IP address, a CIDR, pods or apiserver`,
+      `Invalid ${type} fault: peer ${JSON.stringify(invalid)} must be pod/[NAMESPACE/]NAME, an IP address, a CIDR, ${[...host.peerGroups().keys()].join(" or ")}`,
     );
 }
 

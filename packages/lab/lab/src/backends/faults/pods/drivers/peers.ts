@@ -1,8 +1,10 @@
 // The addresses of a network fault's peers. They follow pods that are restarted or replaced.
+
 import { objectName, resources } from "@lenj/client";
 import { type Peer, parsePeer } from "@lenj/faults/effects/peer";
 import type { corev1 } from "@lenj/proto/k8s";
-import { addressPlan, apiserverAddress, balancerAddress } from "../../../../topology/addresses.js";
+import { apiserverAddress, balancerAddress } from "../../../../topology/addresses.js";
+import { type Ranges, rangesOf } from "../../../../topology/ranges.js";
 import { successorsOf } from "../successors.js";
 import { addressesOf, callMsMax, type PodHost, RunningPod, readPod } from "./running-pod.js";
 
@@ -10,14 +12,17 @@ const listEveryMs = 1_000;
 
 const uidOf = ({ metadata }: corev1.Pod): string => metadata?.uid ?? "";
 
-const groups: ReadonlyMap<string, readonly string[]> = new Map([
-  ["pods", [addressPlan.widePodCIDR, addressPlan.podCIDRIPv6]],
-  ["apiserver", [addressPlan.kubernetesServiceIP, balancerAddress, ...[1, 2, 3, 4, 5].map(apiserverAddress)]],
-]);
+/** The names that stand for a lab's own addresses. */
+export const ownPeerGroupsOf = ({ pods, kubernetes }: Ranges): [name: string, ranges: readonly string[]][] => [
+  ["pods", pods],
+  ["apiserver", [kubernetes, balancerAddress, ...[1, 2, 3, 4, 5].map(apiserverAddress)]],
+];
+
+export const defaultPeerGroups: PodHost["peerGroups"] = () => new Map(ownPeerGroupsOf(rangesOf()));
 
 /** Of an address, a CIDR, or the name of a group. Undefined for anything else. */
-export function rangesOf(item: string): Peer[] | undefined {
-  const ranges = (groups.get(item) ?? [item]).flatMap((text) => parsePeer(text) ?? []);
+export function peersOf(item: string, host: Pick<PodHost, "peerGroups">): Peer[] | undefined {
+  const ranges = (host.peerGroups().get(item) ?? [item]).flatMap((text) => parsePeer(text) ?? []);
   return ranges.length === 0 ? undefined : ranges;
 }
 
@@ -39,10 +44,10 @@ export class Peers {
   /** `list` is comma-separated. Rejects if one of its pods has no address. */
   static async find(host: PodHost, list: string): Promise<Peers> {
     const items = list.split(",");
-    const named = await Promise.all(items.filter((item) => rangesOf(item) === undefined).map((item) => readPod(host, item)));
+    const named = await Promise.all(items.filter((item) => peersOf(item, host) === undefined).map((item) => readPod(host, item)));
     const peers = new Peers(
       host,
-      items.flatMap((item) => rangesOf(item) ?? []),
+      items.flatMap((item) => peersOf(item, host) ?? []),
       named,
     );
     peers.#earlierUIDs = new Set((await peers.#list()).map(uidOf));

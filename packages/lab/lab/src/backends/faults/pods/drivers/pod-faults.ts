@@ -20,7 +20,7 @@ export const agoMsOf = (ms: number | undefined): number | undefined => (ms === u
 
 export interface PodInjector<T extends FaultType> {
   /** Throws if the fault is invalid for any pod. */
-  check?(fault: Fault<T>): void;
+  check?(fault: Fault<T>, host: Pick<PodHost, "peerGroups">): void;
   /** Takes the place of `start` for a pod that is not scheduled or has completed, if it resolves with true. */
   startOnIdle?(fault: Fault<T>, object: corev1.Pod, host: PodHost): Promise<boolean>;
   /** Resolves when the effect is confirmed. Adds a step to `undo` for each change that it makes. */
@@ -52,7 +52,7 @@ export class PodFaults {
       await injection?.lock.run("", () => use(injection));
     };
     return {
-      check: (fault) => injector.check?.(fault),
+      check: (fault) => injector.check?.(fault, this.host),
       inject: (fault) =>
         this.#inject(fault, injector).catch((cause: unknown) => {
           throw cause instanceof LabError

@@ -16,6 +16,8 @@ export interface PodHost {
   readonly client: ApiClient;
   /** The init process of a node. Undefined unless the node is real, on this host and powered on. */
   readonly initPidOf: (node: string) => number | undefined;
+  /** The names that a network fault takes as peers, with their addresses. */
+  readonly peerGroups: () => ReadonlyMap<string, readonly string[]>;
   /** The path of the CRI socket on a node. */
   readonly runtimeSocket: string;
   /** Where the lab keeps the files of nodes and volumes. Absent in a Compose node, which sees no files of the host. */

@@ -4,9 +4,9 @@
 
 import { pollUntil, SystemClock } from "@lenj/base";
 import { readPage } from "../../../../status/drivers/read-page.js";
-import { addressPlan } from "../../../../topology/addresses.js";
 import type { LabConfig, LabPaths } from "../../../../topology/config.js";
 import { nodeName } from "../../../../topology/nodes.js";
+import { type RangeConfig, rangesOf } from "../../../../topology/ranges.js";
 import type { SupervisedProcess } from "../../drivers/supervised-process.js";
 
 const proxyHealthPort = 10256;
@@ -29,12 +29,11 @@ export class Gateway {
   }
 
   /** Flags of its proxy. It acts for the first node's: what a proxy may read is the same for all. */
-  static argsOf(paths: Pick<LabPaths, "kubeconfigs">, config: Pick<LabConfig, "hasIPv6" | "kind"> = {}): string[] {
-    const { hasIPv6 } = config;
+  static argsOf(paths: Pick<LabPaths, "kubeconfigs">, config: RangeConfig & Pick<LabConfig, "kind"> = {}): string[] {
     return [
       `--kubeconfig=${paths.kubeconfigs}/${nodeName(1, config)}-proxy`,
       "--hostname-override=gateway",
-      `--cluster-cidr=${[addressPlan.podCIDR, ...(hasIPv6 === true ? [addressPlan.podCIDRIPv6] : [])].join()}`,
+      `--cluster-cidr=${rangesOf(config).pods.join()}`,
       `--healthz-bind-address=127.0.0.1:${proxyHealthPort}`,
     ];
   }

@@ -2,20 +2,23 @@
 // for them ever leaves by one of its interfaces. They carry a protocol number of their own and stay while any lab runs.
 
 import { readdirSync, readFileSync } from "node:fs";
-import { attempt } from "@lenj/base";
+import { attempt, labRanges } from "@lenj/base";
 import { tryRun } from "../../../../host/drivers/run.js";
 import { addressPlan } from "../../../../topology/addresses.js";
+import type { LabConfig } from "../../../../topology/config.js";
+import { rangesOf } from "../../../../topology/ranges.js";
 
 /** Marks routes as ours (rtnetlink protocol numbers above 127 are free for use). */
 const protocol = "187";
 /** Behind every real route of the machine to the same addresses. */
 const metric = "4278198272";
 
-/** `podRanges`: those of the lab's pods, with a comma between them. */
-export async function addGuardRoutes(podRanges: string): Promise<void> {
-  // Those of IPv6 are the lab's own, too: they all begin with the same.
-  const ipv6 = podRanges.includes(":") ? ["fd00:10::/32"] : [];
-  for (const range of [...podRanges.split(",").filter((range) => !range.includes(":")), addressPlan.serviceCIDR, "10.200.0.0/16", ...ipv6])
+/** A range that the user chose may be in use on the host's networks, so it gets no guard. */
+export async function addGuardRoutes(config: LabConfig): Promise<void> {
+  const { podSubnet, serviceSubnet, ...defaults } = config;
+  const { pods, services } = rangesOf(defaults);
+  const hosts = [labRanges.hosts, ...(config.hasIPv6 === true ? [addressPlan.rangeIPv6] : [])];
+  for (const range of [...hosts, ...(podSubnet ? [] : pods), ...(serviceSubnet ? [] : services)])
     await tryRun("ip", ["route", "add", "unreachable", range, "metric", metric, "proto", protocol]);
 }
 

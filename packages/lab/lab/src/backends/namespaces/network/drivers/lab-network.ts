@@ -2,34 +2,32 @@
 //
 // Owns:  the bridge, the hosts' namespaces (in a private /run/netns), and the rules that cut hosts off from each other.
 // Not:   what a node does inside its namespace.
-// F1. No interface leads out of the lab's network but what the user asked for: links to other machines that joined, and the way out through this one,
-//     without which no host has a default route.
+// F1. No interface leads out of the lab's network but what the user asked for: links to other machines that joined, and the way out through this one.
 // F2. Every host hangs on the bridge by an interface of its own, so a cut between two hosts is one rule on a pair of interfaces.
 // F3. A slow link belongs to its host: it is as slow after the host was off and on again.
+
 import { readFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import type { LinkQuality } from "@lenj/faults";
 import { run, tryRun } from "../../../../host/drivers/run.js";
-import { addressIPv6Of, addressPlan } from "../../../../topology/addresses.js";
+import { addressPlan } from "../../../../topology/addresses.js";
+import type { LabConfig } from "../../../../topology/config.js";
+import { rangesOf } from "../../../../topology/ranges.js";
 import { type Host, labHost } from "../../../../topology/spec.js";
 import type { HitCounters } from "../../../backend.js";
 import { type DelayLine, startDelayLine } from "../../../faults/network/drivers/delay-line.js";
 import { countLimited, isUnknownDiscipline, planShaping } from "../../../faults/network/link-plan.js";
 import type { CountedPackets } from "../../../network-faults.js";
 import type { Link } from "../../../supervision/partitions.js";
+import { formatBridgeLines, formatHostLines } from "../address-lines.js";
 import { blockedCounter, bridgePort, lossCounter } from "../filter-rules.js";
 import { type HostFlow, parseFlows } from "../host-flows.js";
 import { PacketFilter } from "./packet-filter.js";
+import { PodRouteTable } from "./pod-route-table.js";
 
 /** Pairs of hosts beyond these are not counted. */
 const flowsMax = 65_535;
 const [drainMarginMs, drainMsMax] = [50, 3_000];
-
-export interface BridgeNetworkOptions {
-  readonly partAddress?: string | undefined;
-  readonly hasIPv6?: boolean;
-  readonly hasEgress?: boolean;
-}
 
 interface LinkEnd {
   readonly device: string;
@@ -48,47 +46,18 @@ export class BridgeNetwork {
   #delayCheck: Promise<void> | undefined;
   readonly #delayLines = new Map<string, DelayLine[]>();
 
+  readonly podRoutes = new PodRouteTable();
+
   private constructor(
-    readonly hasIPv6: boolean,
-    readonly hasEgress: boolean,
+    readonly config: LabConfig,
     private readonly filter: PacketFilter,
   ) {}
 
-  /**
-   * Makes the bridge and the hosts' namespaces. The calling process must be in a network namespace of the lab's own. `partAddress`: the
-   * bridge's, where the rest of the lab's network, with its registry and gateway, is on another machine.
-   */
-  static async create(
-    hosts: readonly Host[],
-    { partAddress, hasIPv6 = false, hasEgress = false }: BridgeNetworkOptions = {},
-  ): Promise<BridgeNetwork> {
-    const created = new BridgeNetwork(hasIPv6, hasEgress, await PacketFilter.create());
-    const [address, length] = [addressIPv6Of(addressPlan.address), addressPlan.prefixLengthIPv6];
-    const whole = [
-      `addr add ${addressPlan.address}/${addressPlan.prefixLength} dev ${addressPlan.bridge}`,
-      `addr add ${addressPlan.ingressAddress}/32 dev ${addressPlan.bridge}`,
-      `link set ${addressPlan.bridge} up`,
-      `route add local ${addressPlan.gatewayRange} dev lo`,
-      // For the gateway: packets need a route before its rules rewrite their destination.
-      `route add ${addressPlan.serviceCIDR} dev ${addressPlan.bridge} src ${addressPlan.address}`,
-      ...(hasIPv6
-        ? [
-            `addr add ${address}/${length} dev ${addressPlan.bridge} nodad`,
-            // Marked as deprecated, so that it is the source address only of connections that ask for it.
-            `addr add ${addressIPv6Of(addressPlan.ingressAddress)}/128 dev ${addressPlan.bridge} nodad preferred_lft 0`,
-            `route add ${addressPlan.serviceCIDRIPv6} dev ${addressPlan.bridge} src ${address}`,
-          ]
-        : []),
-    ];
-    await run("ip", ["-batch", "-"], {
-      input: [
-        "link set lo up",
-        `link add ${addressPlan.bridge} ${created.filter.addressOption(bridgePort)} type bridge forward_delay 0`,
-        ...(partAddress === undefined
-          ? whole
-          : [`addr add ${partAddress}/${addressPlan.prefixLength} dev ${addressPlan.bridge}`, `link set ${addressPlan.bridge} up`]),
-      ].join("\n"),
-    });
+  /** Makes the bridge and the hosts' namespaces. The calling process must be in a network namespace of the lab's own. */
+  static async create(hosts: readonly Host[], config: LabConfig): Promise<BridgeNetwork> {
+    const created = new BridgeNetwork(config, await PacketFilter.create(rangesOf(config)));
+    const bridge = `link add ${addressPlan.bridge} ${created.filter.addressOption(bridgePort)} type bridge forward_delay 0`;
+    await run("ip", ["-batch", "-"], { input: ["link set lo up", bridge, ...formatBridgeLines(config)].join("\n") });
     // What gets through, counted by pair of interfaces. Kernels that cannot do so have a lab without it.
     await tryRun("nft", ["-f", "-"], {
       input: `table bridge lenj {
@@ -113,21 +82,7 @@ export class BridgeNetwork {
     });
     // Before the host's end of the link is up.
     await this.filter.onAttached(link, host.name);
-    const isNode = host.kind === "node";
-    await run("ip", ["-n", host.name, "-batch", "-"], {
-      input: [
-        "link set lo up",
-        ...[host.address, ...(host.aliases ?? [])].map((address) => `addr add ${address}/${addressPlan.prefixLength} dev eth0`),
-        "link set eth0 up",
-        ...(host.range === undefined ? [] : [`route add local ${host.range} dev lo`]),
-        // Locally made packets need a route before the service rules rewrite their destination.
-        isNode
-          ? `route add ${addressPlan.serviceCIDR} dev eth0 src ${host.address}`
-          : `route add ${addressPlan.widePodCIDR} via ${addressPlan.address}`,
-        ...(this.hasIPv6 ? ipv6LinesOf(host) : []),
-        ...(this.hasEgress ? [`route add default via ${addressPlan.address}`] : []),
-      ].join("\n"),
-    });
+    await run("ip", ["-n", host.name, "-batch", "-"], { input: formatHostLines(host, this.config).join("\n") });
     this.#attached.add(host.name);
     const quality = this.#links.get(host.name);
     if (quality !== undefined) await this.#shape(host.name, quality);
@@ -273,12 +228,6 @@ export class BridgeNetwork {
     return [{ device: this.#interface(name) }, { device: "eth0", namespace: name }];
   }
 
-  /** Lets the control plane reach the pods of a node (webhooks, proxying). */
-  async routePods(podCIDRs: readonly string[], nodeAddress: string): Promise<void> {
-    for (const podCIDR of podCIDRs)
-      await run("ip", ["route", "replace", podCIDR, "via", podCIDR.includes(":") ? addressIPv6Of(nodeAddress) : nodeAddress]);
-  }
-
   #port(host: string): string {
     return host === labHost ? bridgePort : this.#interface(host);
   }
@@ -289,15 +238,4 @@ export class BridgeNetwork {
       throw new Error(`Unknown host ${JSON.stringify(host)}: must be one of ${[...this.#interfaces.keys()].join(", ")}`);
     return link;
   }
-}
-
-/** For `ip`, in the host's namespace. Nobody else can have the address, so it is usable at once. */
-function ipv6LinesOf({ address, kind }: Host): string[] {
-  const own = addressIPv6Of(address);
-  return [
-    `addr add ${own}/${addressPlan.prefixLengthIPv6} dev eth0 nodad`,
-    kind === "node"
-      ? `route add ${addressPlan.serviceCIDRIPv6} dev eth0 src ${own}`
-      : `route add ${addressPlan.podCIDRIPv6} via ${addressIPv6Of(addressPlan.address)}`,
-  ];
 }

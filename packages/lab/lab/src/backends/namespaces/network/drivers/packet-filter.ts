@@ -1,8 +1,10 @@
 // Keeps the kernel's rules equal to the partitions and the packet loss that were requested. Hosts are named by their ports on the bridge.
+
 import { randomBytes } from "node:crypto";
 import { KeyedLock } from "@lenj/base";
 import { run, tryRun } from "../../../../host/drivers/run.js";
-import { bridgePort, bridgeTable, type Drops, formatBridgeRules, formatReceiverRules, parseCounters } from "../filter-rules.js";
+import type { Ranges } from "../../../../topology/ranges.js";
+import { bridgePort, type Drops, formatBridgeRules, formatBridgeTable, formatReceiverRules, parseCounters } from "../filter-rules.js";
 
 /** A network namespace with rules. Default: the bridge's. */
 interface Receiver {
@@ -22,10 +24,13 @@ export class PacketFilter {
   readonly #dropped = new Map<string, number>();
   readonly #lock = new KeyedLock();
 
-  private constructor(readonly hasBridgeFamily: boolean) {}
+  private constructor(
+    readonly hasBridgeFamily: boolean,
+    readonly ranges: Ranges,
+  ) {}
 
-  static async create(): Promise<PacketFilter> {
-    return new PacketFilter((await tryRun("nft", ["-f", "-"], { input: bridgeTable })).code === 0);
+  static async create(ranges: Ranges): Promise<PacketFilter> {
+    return new PacketFilter((await tryRun("nft", ["-f", "-"], { input: formatBridgeTable(ranges) })).code === 0, ranges);
   }
 
   /** The option of `ip link add` for the interface behind a port, which keeps its MAC address through a reboot, as its peers expect. */
@@ -79,7 +84,7 @@ export class PacketFilter {
       for (const [port, receiver] of this.#receivers) {
         const rules = this.hasBridgeFamily
           ? formatBridgeRules(drops)
-          : formatReceiverRules(port, drops, (one) => this.#macs.get(one) ?? "");
+          : formatReceiverRules(port, drops, (one) => this.#macs.get(one) ?? "", this.ranges);
         if (rules === receiver.rules) continue;
         await this.#readCounters(receiver);
         await nft(receiver, rules);

@@ -3,7 +3,7 @@ import { createSocket, type Socket as UDPSocket } from "node:dgram";
 import { once } from "node:events";
 import { createServer, isIP, Server } from "node:net";
 import { nodeAddress } from "../../../../topology/addresses.js";
-import type { PortMapping } from "../../../../topology/config.js";
+import type { LabConfig, PortMapping } from "../../../../topology/config.js";
 import { rejectUntilServed } from "../../../supervision/drivers/hand-over.js";
 import { relayConnections } from "./relay.js";
 import { relayUDP } from "./udp-relay.js";
@@ -23,8 +23,12 @@ export async function openMapping({ listenAddress, hostPort, protocol }: PortMap
 }
 
 /** Returns a function that closes the socket and its connections. */
-export function relayMapping(socket: Server | UDPSocket, { node, nodePort }: PortMapping): () => void {
-  const target = { address: nodeAddress(node), port: nodePort };
+export function relayMapping(
+  socket: Server | UDPSocket,
+  { node, nodePort }: PortMapping,
+  config: Pick<LabConfig, "kind"> = {},
+): () => void {
+  const target = { address: nodeAddress(node, config), port: nodePort };
   if (socket instanceof Server) return relayConnections(socket, () => target);
   relayUDP(socket, () => target);
   return () => void socket.close();

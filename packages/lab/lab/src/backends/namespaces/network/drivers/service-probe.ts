@@ -1,6 +1,5 @@
 // Queries the DNS Service from a node, through its proxy's rules.
 import { tryRun } from "../../../../host/drivers/run.js";
-import { addressPlan } from "../../../../topology/addresses.js";
 
 const attemptsMs = [100, 200, 400];
 const lastAttemptMs = 1_200;
@@ -19,7 +18,7 @@ const [server, name, ...timeouts] = process.argv.slice(1);
 })();`;
 
 /** `network` is the file of the node's network namespace. */
-export async function probeDNSService(network: string, name: string, allowanceMs: number): Promise<boolean> {
-  const args = [addressPlan.dnsServiceIP, name, ...attemptsMs, lastAttemptMs + allowanceMs].map(String);
+export async function probeDNSService(network: string, server: string, name: string, allowanceMs: number): Promise<boolean> {
+  const args = [server, name, ...attemptsMs, lastAttemptMs + allowanceMs].map(String);
   return (await tryRun("nsenter", [`--net=${network}`, "--", process.execPath, "-e", script, ...args])).code === 0;
 }

@@ -9,8 +9,9 @@ import { updateLab } from "../../../../state/drivers/lab-state.js";
 import { ensureCredentials } from "../../../../state/drivers/pki.js";
 import { isReady } from "../../../../status/problems.js";
 import { StartWatch } from "../../../../status/start-problems.js";
-import { nodeAddress, ordinals, podCIDROf } from "../../../../topology/addresses.js";
+import { nodeAddress, ordinals } from "../../../../topology/addresses.js";
 import { nodeName, nodesMax } from "../../../../topology/nodes.js";
+import { findRangeProblem, rangesOf } from "../../../../topology/ranges.js";
 import { markNodes } from "../../../drivers/mark-nodes.js";
 import type { LabSupervisor } from "../../../supervision/drivers/lab-supervisor.js";
 import { drainNodes } from "./drain-nodes.js";
@@ -49,7 +50,8 @@ async function scaleNodes({ supervisor, client, clock, status }: ScaleOptions, c
     throw new Error(`Cannot have ${plural(count, "node")}: the cluster has ${config.kind?.controlPlanes} control plane nodes`);
   const nameOf = (ordinal: number): string => nodeName(ordinal, config);
   const next = { ...config, nodes: count };
-  if (podCIDROf(next) !== podCIDROf(config)) throw new Error(`Cannot have ${count} nodes while the lab runs: its pods need more addresses`);
+  if (rangesOf(next).pods[0] !== rangesOf(config).pods[0] || findRangeProblem(next) !== undefined)
+    throw new Error(`Cannot have ${count} nodes while the lab runs: its pods need more addresses`);
   const changed = ordinals(Math.max(count, config.nodes)).slice(Math.min(count, config.nodes));
   if (count < config.nodes) {
     // No kubelet would confirm an eviction. The pod garbage collector removes the pods of a deleted Node.
@@ -67,7 +69,7 @@ async function scaleNodes({ supervisor, client, clock, status }: ScaleOptions, c
     await markNodes(client, next, signal);
     for (const n of changed) {
       const { spec } = await client.get<corev1.Node>(resources.nodes, { name: nameOf(n) });
-      await supervisor.routePods(spec?.podCIDRs ?? [], nodeAddress(n));
+      await supervisor.routePods(spec?.podCIDRs ?? [], nodeAddress(n, config));
     }
   }
   return `has ${plural(count, "node")}`;
