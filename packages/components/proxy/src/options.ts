@@ -14,6 +14,10 @@ export const proxyFlags = {
     "nftables programs Services and pod routes; routes programs only pod routes, for use with another proxy",
     "nftables",
   ),
+  "pod-network": boolFlag(
+    "Route and masquerade the traffic of pods, and enforce network policies; false leaves that to a CNI plugin",
+    true,
+  ),
   "dns-addresses": stringFlag("Addresses or ranges, separated by commas, that network policies select as the cluster DNS pods"),
   "ingress-addresses": stringFlag("Addresses or ranges, separated by commas, that network policies select as the ingress-nginx pods"),
   cleanup: boolFlag("Remove the rules for Services from the kernel and exit"),
@@ -37,6 +41,8 @@ export function validateProxyOptions(options: ProxyOptions): string[] {
   if (options.hostnameOverride === "") problems.push("--hostname-override is required");
   if (!["nftables", "routes"].includes(options.proxyMode))
     problems.push(`--proxy-mode must be "nftables" or "routes", got ${JSON.stringify(options.proxyMode)}`);
+  if (options.proxyMode === "routes" && !options.podNetwork)
+    problems.push("--proxy-mode=routes has nothing to do with --pod-network=false");
   if (options.nftablesSyncPeriod <= 0) problems.push("--nftables-sync-period must be greater than 0");
   const ranges = options.clusterCidr === "" ? [] : options.clusterCidr.split(",");
   if (!ranges.every((range) => isRange(range.trim())) || new Set(ranges.map(familyOf)).size < ranges.length)

@@ -45,15 +45,21 @@ interface Call {
   readonly input: { readonly name: string; readonly prevResult?: { readonly ips: readonly object[] }; readonly runtimeConfig?: object };
 }
 
-describeNeeding(["root", "ip", "busybox", "cni"], "a network of CNI plugins", () => {
+describeNeeding(["root", "ip", "nft", "busybox", "cni"], "a network of CNI plugins", () => {
   let node: TestNode;
   let client: CRIClient;
   let count = 0;
+  let flags: readonly string[] = [];
   const directory = (): string => join(node.directory, "cni");
 
   beforeAll(async () => {
     node = await createTestNode((place) =>
-      startLenjRuntime(`--cni-conf-dir=${place.directory}/cni/net.d`, `--cni-bin-dir=${place.directory}/cni,/usr/lib/cni`)(place),
+      startLenjRuntime(
+        `--cni-conf-dir=${place.directory}/cni/net.d`,
+        `--node-cni-conf-dir=${place.directory}/cni/node.d`,
+        `--cni-bin-dir=${place.directory}/cni,/usr/lib/cni`,
+        ...flags,
+      )(place),
     );
     mkdirSync(`${directory()}/net.d`, { recursive: true });
     writeFileSync(`${directory()}/witness`, witness, { mode: 0o755 });
@@ -81,6 +87,15 @@ describeNeeding(["root", "ip", "busybox", "cni"], "a network of CNI plugins", ()
     await call(client.runtime, client.runtime.removePodSandbox, { podSandboxId });
   };
   const inNode = (...command: string[]) => spawnSync(node.enter[0] as string, [...node.enter.slice(1), ...command], { encoding: "utf8" });
+  const restart = async (): Promise<void> => {
+    client.close();
+    await node.killRuntime();
+    await node.startRuntime();
+    client = connectCRI(node.socket);
+  };
+  const conditionOf = async (wanted: string) =>
+    (await call(client.runtime, client.runtime.status, { verbose: false })).status?.conditions.find(({ type }) => type === wanted);
+  const ipOf = async (id: string): Promise<string> => (await statusOf(id))?.network?.ip ?? "";
   const calls = (): Call[] =>
     readFileSync(`${directory()}/calls`, "utf8")
       .trim()
@@ -129,10 +144,7 @@ describeNeeding(["root", "ip", "busybox", "cni"], "a network of CNI plugins", ()
     const { ip = "" } = (await statusOf(broken))?.network ?? {};
     const namespaces = `${node.directory}/state/runtime/netns`;
     expect(inNode("nsenter", `--net=${namespaces}/${broken}`, "ip", "link", "delete", "eth0")).toMatchObject({ status: 0, stderr: "" });
-    client.close();
-    await node.killRuntime();
-    await node.startRuntime();
-    client = connectCRI(node.socket);
+    await restart();
     await eventually("the broken pod to be found", async () => (await statusOf(broken))?.state === PodSandboxState.SANDBOX_NOTREADY);
     await eventually("the other to be looked at", () => calls().some(({ command, id }) => command === "CHECK" && id === whole));
     expect((await statusOf(whole))?.state).toBe(PodSandboxState.SANDBOX_READY);
@@ -149,10 +161,62 @@ describeNeeding(["root", "ip", "busybox", "cni"], "a network of CNI plugins", ()
     expect(calls()).toHaveLength(before);
     writeFileSync(`${directory()}/net.d/5-broken.conflist`, "{}");
     await expect(run()).rejects.toThrow("5-broken.conflist: it has no name");
-    const { status } = await call(client.runtime, client.runtime.status, { verbose: false });
-    expect(status?.conditions.find(({ type }) => type === "NetworkReady")).toMatchObject({
-      status: false,
-      message: expect.stringContaining("it has no name"),
+    expect(await conditionOf("NetworkReady")).toMatchObject({ status: false, message: expect.stringContaining("it has no name") });
+    rmSync(`${directory()}/net.d/5-broken.conflist`);
+  });
+
+  const builtInFile = (): string => `${directory()}/node.d/10-lenj.conflist`;
+  const readBuiltIn = () => JSON.parse(readFileSync(builtInFile(), "utf8")) as { plugins: object[] };
+
+  it("calls a plugin that has added itself to the built-in network, also after a restart", async () => {
+    const list = readBuiltIn();
+    writeFileSync(builtInFile(), JSON.stringify({ ...list, plugins: [...list.plugins, { type: "witness" }] }));
+    await restart();
+    const id = await run();
+    const ip = await ipOf(id);
+    expect(inNode("busybox", "ping", "-c1", "-W2", ip).status).toBe(0);
+    expect(calls().at(-1)).toMatchObject({
+      command: "ADD",
+      id,
+      hasNamespace: true,
+      input: { prevResult: { ips: [{ address: `${ip}/32` }] } },
     });
+    expect(inNode("nft", "list", "table", "ip", "lenj-hostports").stdout).toContain(`${ip}:80`);
+    expect(await conditionOf("SinglePodNetwork")).toBeUndefined();
+    await end(id);
+    expect(calls().at(-1)).toMatchObject({ command: "DEL", id, hasNamespace: true });
+    expect(inNode("ip", "route").stdout).not.toContain(`${ip} `);
+    writeFileSync(builtInFile(), JSON.stringify(list));
+  });
+
+  it("shares the built-in network's addresses with the real plugins that its file names", async () => {
+    await restart();
+    const ids = [await run()];
+    const { plugins, ...list } = readBuiltIn();
+    writeFileSync(`${directory()}/node.d/00-wrapper.conflist`, JSON.stringify({ ...list, plugins: [{ ...plugins[0], mtu: 1400 }] }));
+    ids.push(await run());
+    expect(inNode("ip", "link").stdout).toContain("mtu 1400");
+    rmSync(`${directory()}/node.d/00-wrapper.conflist`);
+    ids.push(await run());
+    expect(await Promise.all(ids.map(ipOf))).toEqual(["10.244.7.2", "10.244.7.3", "10.244.7.4"]);
+    for (const id of ids) await end(id);
+    expect(inNode("ls", `${node.directory}/state/runtime/ipam/lenj`).stdout).not.toMatch(/10\.244/);
+  });
+
+  it("reports a configuration that the built-in network hides", async () => {
+    writeFileSync(`${directory()}/node.d/20-late.conflist`, JSON.stringify(networkIn(directory())));
+    expect(await conditionOf("SinglePodNetwork")).toMatchObject({ status: false, message: expect.stringContaining("20-late.conflist") });
+  });
+
+  it("has no network until a plugin is there, if the built-in one is off", async () => {
+    rmSync(`${directory()}/node.d`, { recursive: true });
+    flags = ["--built-in-network="];
+    await restart();
+    expect(await conditionOf("NetworkReady")).toMatchObject({ status: false, reason: "NetworkPluginNotReady" });
+    await expect(run()).rejects.toThrow("cni plugin not initialized");
+    mkdirSync(`${directory()}/node.d`);
+    writeFileSync(`${directory()}/node.d/20-late.conflist`, JSON.stringify(networkIn(directory())));
+    expect([(await conditionOf("NetworkReady"))?.status, await conditionOf("SinglePodNetwork")]).toEqual([true, undefined]);
+    await end(await run());
   });
 });

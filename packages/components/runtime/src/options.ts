@@ -22,6 +22,10 @@ export const runtimeFlags = {
   "cni-conf-dir": stringFlag(
     "Directory of CNI configurations (.conflist, .conf), of which the first is used; without one, pods use the built-in network",
   ),
+  "node-cni-conf-dir": stringFlag(
+    "The node's own directory of CNI configurations, which is read if --cni-conf-dir has none; it gets one for the built-in network",
+  ),
+  "built-in-network": stringFlag("Name of the built-in network, whose file is 10-NAME.conflist; if empty, pods need a CNI plugin", "lenj"),
   "cni-bin-dir": listFlag("Directories of the CNI plugin binaries", ["/opt/cni/bin", "/usr/lib/cni"]),
   "seccomp-profile-root": stringFlag(
     "Fallback directory for Localhost seccomp profiles that are not in the kubelet's",
@@ -47,6 +51,8 @@ export function validateRuntimeOptions(options: RuntimeProcessOptions): string[]
   }
   if (options.podCidr !== "" && !/^\d+(\.\d+){3}\/\d+/.test(options.podCidr))
     problems.push(`--pod-cidr must be an IPv4 range, got ${JSON.stringify(options.podCidr)}`);
+  if (!/^[\w.-]*$/.test(options.builtInNetwork))
+    problems.push(`--built-in-network must consist of letters, digits, "_", "." and "-", got ${JSON.stringify(options.builtInNetwork)}`);
   return problems;
 }
 

@@ -44,6 +44,7 @@ export function nodePodPorts(config: KubeletConfig, ports: KubeletPorts, { healt
     runtimeName: () => health.name,
     services: () => view.services.list(),
     networkProblem: () => health.networkProblem,
+    secondNetwork: () => health.limits?.find(({ type }) => type === "SinglePodNetwork")?.message,
     limitsProblem: () => health.limits?.find(({ type }) => type === "ResourceLimitsAvailable")?.message,
     onSynced: (operation, seconds) => {
       ports.onSynced?.(operation, seconds);

@@ -274,6 +274,8 @@ export interface PodPorts {
   readonly services: () => readonly corev1.Service[];
   /** Why pods cannot have a network now; undefined: they can. */
   readonly networkProblem: () => string | undefined;
+  /** How a CNI plugin of the node conflicts with the built-in network. Undefined: none does. */
+  readonly secondNetwork?: () => string | undefined;
   /** Why the runtime has no cgroups for limits, so that it ignores those of CPU and samples memory. Undefined: it has them. */
   readonly limitsProblem?: () => string | undefined;
   /** Called after each sync or termination step of a pod. */

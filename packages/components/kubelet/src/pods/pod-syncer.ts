@@ -273,6 +273,8 @@ export class PodSyncer {
           `failed to construct FQDN from pod hostname and cluster domain, FQDN ${config.hostname} is too long (${hostnameLengthMax} characters is the max, ${config.hostname?.length} characters requested)`,
         );
       await ports.cri.runPodSandbox(config, handler, { signal });
+      const second = pod.spec?.hostNetwork === true ? undefined : ports.secondNetwork?.();
+      if (second !== undefined) ports.events.record(pod, "Warning", "TwoPodNetworks", `The node has two pod networks: ${second}`);
     } catch (error) {
       if (!signal.aborted)
         ports.events.record(pod, "Warning", "FailedCreatePodSandBox", `Failed to create pod sandbox: ${describeCRIError(error)}`);

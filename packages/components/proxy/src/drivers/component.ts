@@ -46,19 +46,22 @@ async function start(options: ProxyOptions, context: ComponentContext): Promise<
     minSyncPeriodMs: options.nftablesMinSyncPeriod,
     closeWaitMs: options.conntrackTcpTimeoutCloseWait,
     servesServices: options.proxyMode === "nftables",
+    keepsPodNetwork: options.podNetwork,
   });
   const policyTables = new NftTables();
-  const policies = new PolicyKeeper({
-    client,
-    clock,
-    random,
-    logger,
-    nodeName: options.hostnameOverride,
-    minSyncPeriodMs: options.nftablesMinSyncPeriod,
-    families: kernelFamilies,
-    executeScript: (script) => policyTables.execute(script),
-    systemPeers: systemPeersOf({ dns: listOf(options.dnsAddresses), ingress: listOf(options.ingressAddresses) }),
-  });
+  const policies = !options.podNetwork
+    ? undefined
+    : new PolicyKeeper({
+        client,
+        clock,
+        random,
+        logger,
+        nodeName: options.hostnameOverride,
+        minSyncPeriodMs: options.nftablesMinSyncPeriod,
+        families: kernelFamilies,
+        executeScript: (script) => policyTables.execute(script),
+        systemPeers: systemPeersOf({ dns: listOf(options.dnsAddresses), ingress: listOf(options.ingressAddresses) }),
+      });
   health.register("rules-synced", () => {
     if (!loop.hasSynced) throw new Error("The kernel's rules are not up to date");
   }, ["readyz"]);
@@ -78,15 +81,16 @@ async function start(options: ProxyOptions, context: ComponentContext): Promise<
   const tasks = new TaskGroup();
   informers.start();
   tasks.run("sync loop", (signal) => loop.run(signal));
-  tasks.run("network policies", (signal) => policies.run(signal));
-  tasks.run("table monitor", (signal) => monitorTables([loop, policies], { clock, logger, periodMs: options.nftablesSyncPeriod }, signal));
+  if (policies !== undefined) tasks.run("network policies", (signal) => policies.run(signal));
+  const owners = policies === undefined ? [loop] : [loop, policies];
+  tasks.run("table monitor", (signal) => monitorTables(owners, { clock, logger, periodMs: options.nftablesSyncPeriod }, signal));
   return {
     failed: Promise.race([tasks.failed, informers.failed]),
     // The rules stay: services keep working while the proxy is away.
     close: async () => {
       await tasks.close();
       await loop.close();
-      await policies.close();
+      await policies?.close();
       await informers.close();
       await client.close();
       await Promise.all(servers.map((server) => server?.close()));

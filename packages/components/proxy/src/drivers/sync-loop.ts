@@ -27,13 +27,15 @@ export interface SyncLoopOptions {
   readonly closeWaitMs: number;
   /** False: another proxy does, and only the pods' network is kept. */
   readonly servesServices: boolean;
+  /** False: a CNI plugin does. */
+  readonly keepsPodNetwork: boolean;
   readonly onHealthPortFailure: HealthPorts["onFailure"];
 }
 
 const retryMs = 1_000;
 
 export class SyncLoop {
-  readonly #podNetwork: PodNetwork;
+  readonly #podNetwork: PodNetwork | undefined;
   readonly #serviceKeeper: ServiceKeeper | undefined;
   readonly #nodes: Informer<corev1.Node>;
   readonly #durations: Histogram;
@@ -49,7 +51,7 @@ export class SyncLoop {
   constructor(readonly options: SyncLoopOptions) {
     const { informers, metrics } = options;
     const onChange = (): void => this.#changes.notify();
-    this.#podNetwork = new PodNetwork(options.clusterCIDR);
+    this.#podNetwork = options.keepsPodNetwork ? new PodNetwork(options.clusterCIDR) : undefined;
     this.#serviceKeeper = options.servesServices
       ? new ServiceKeeper({ ...options, onChange, isHealthy: () => isProxyHealthy(this.state, options.clock.wallMs()) })
       : undefined;
@@ -108,7 +110,7 @@ export class SyncLoop {
 
   /** See table-monitor.ts. */
   canaries(): string[] {
-    return this.hasSynced ? [...(this.#serviceKeeper?.canaries() ?? []), ...this.#podNetwork.canaries()] : [];
+    return this.hasSynced ? [...(this.#serviceKeeper?.canaries() ?? []), ...(this.#podNetwork?.canaries() ?? [])] : [];
   }
 
   resync(isLost: boolean): void {
@@ -125,7 +127,7 @@ export class SyncLoop {
     const isFirst = this.#lastSyncMs === undefined;
     const startedMs = clock.monotonicMs();
     if (this.#doubt === "tables") this.#serviceKeeper?.forget();
-    if (this.#doubt !== undefined) this.#podNetwork.forget(this.#doubt === "tables");
+    if (this.#doubt !== undefined) this.#podNetwork?.forget(this.#doubt === "tables");
     this.#doubt = undefined;
     const nodes = this.#nodes.lister.list();
     const services = await this.#serviceKeeper?.sync(nodes);
@@ -133,7 +135,7 @@ export class SyncLoop {
       rememberHalfClosed(this.options.closeWaitMs, logger);
       routeLoopback(logger);
     }
-    const routesChanged = await this.#podNetwork.sync(planRoutes(nodes, nodeName));
+    const routesChanged = await this.#podNetwork?.sync(planRoutes(nodes, nodeName));
     const tookMs = clock.monotonicMs() - startedMs;
     this.#durations.observe(tookMs / 1_000);
     this.#lastSyncMs = clock.wallMs();

@@ -6,7 +6,7 @@
 // Source: the CNI plugin portmap.
 import type { Flow } from "@lenj/syscalls";
 import { mapsPorts } from "./cni/network-list.js";
-import type { SandboxRecord } from "./records.js";
+import { addressesOfSandbox, type SandboxRecord } from "./records.js";
 
 export interface HostPort {
   readonly podIP: string;
@@ -27,7 +27,7 @@ export function observeHostPorts(records: Iterable<SandboxRecord>): HostPort[] {
   return [...records]
     .filter((record) => record.state.name === "ready" && record.ip !== "" && !(record.cni !== undefined && mapsPorts(record.cni.list)))
     .sort((a, b) => (a.createdAt < b.createdAt ? 1 : a.createdAt > b.createdAt ? -1 : 0))
-    .flatMap(({ ip, ipv6, config }) => [ip, ...(ipv6 === undefined ? [] : [ipv6])].flatMap((podIP) => portsOf(podIP, config)));
+    .flatMap((record) => addressesOfSandbox(record).flatMap((podIP) => portsOf(podIP, record.config)));
 }
 
 function portsOf(podIP: string, { portMappings }: SandboxRecord["config"]): HostPort[] {

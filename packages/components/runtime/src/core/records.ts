@@ -10,9 +10,16 @@ import type { NetworkList } from "./cni/network-list.js";
 export interface CNIRecord {
   readonly list: NetworkList;
   readonly ranges: readonly string[];
-  /** Of the last plugin; undefined: it was not reached. */
+  /** The pod has the built-in network, and the plugins follow it. */
+  readonly isChained?: true;
+  /** Of the last plugin. Until that is reached: of the built-in network, or undefined. */
   readonly result?: unknown;
 }
+
+/** Whether a sandbox's addresses are the runtime's to give out. */
+export const hasOwnAddresses = ({ ip, cni }: SandboxRecord): boolean => ip !== "" && (cni === undefined || cni.isChained === true);
+
+export const addressesOfSandbox = ({ ip, ipv6 }: SandboxRecord): string[] => (ipv6 === undefined ? [ip] : [ip, ipv6]);
 
 /** Nanoseconds since the Unix epoch. */
 export type Nanoseconds = bigint;
@@ -60,7 +67,7 @@ export interface SandboxRecord {
   readonly ip: string;
   /** Undefined: it has none. */
   readonly ipv6?: string | undefined;
-  /** A network that others configured; undefined: the runtime's own, or the node's. */
+  /** Undefined: no plugin takes part in its network. */
   readonly cni?: CNIRecord | undefined;
   /** Of the pause process; empty where no container can see that, and it stays beside its shim. */
   readonly cgroupPath: string;

@@ -18,7 +18,8 @@ async function start(options: RuntimeProcessOptions, context: ComponentContext):
     sharedImageRoot: options.sharedImageRoot === "" ? undefined : options.sharedImageRoot,
     podCIDR: options.podCidr,
     seccompDirectory: options.seccompProfileRoot,
-    cni: { configurations: options.cniConfDir, programs: options.cniBinDir },
+    networks: { sharedDirectory: options.cniConfDir, nodeDirectory: options.nodeCniConfDir, builtInName: options.builtInNetwork },
+    cniPrograms: options.cniBinDir,
     clock,
     logger,
   });

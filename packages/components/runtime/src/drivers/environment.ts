@@ -9,6 +9,7 @@ import type { ExitWatch } from "./launcher/exit-watch.js";
 import type { Launcher } from "./launcher/launcher.js";
 import type { MemoryLimits } from "./memory/memory-limits.js";
 import type { CNINetwork } from "./sandboxes/cni-network.js";
+import type { NetworkConfigurations } from "./sandboxes/network-configurations.js";
 import type { Layout } from "./state/layout.js";
 import type { RecordStore } from "./state/record-store.js";
 
@@ -37,6 +38,7 @@ export interface Environment {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly cni: CNINetwork;
+  readonly networks: NetworkConfigurations;
   /** Directory of localhost seccomp profiles. */
   readonly seccompDirectory: string;
   readonly onEvent: (event: ContainerEvent) => void;

@@ -22,10 +22,12 @@ import { ImageStore } from "./images/image-store.js";
 import { ExitWatch } from "./launcher/exit-watch.js";
 import { type ForegroundProgram, Launcher } from "./launcher/launcher.js";
 import { MemoryLimits } from "./memory/memory-limits.js";
-import { type CNIDirectories, CNINetwork } from "./sandboxes/cni-network.js";
+import { CNINetwork } from "./sandboxes/cni-network.js";
+import { NetworkConfigurations, type NetworkSources } from "./sandboxes/network-configurations.js";
 import { Sandboxes } from "./sandboxes/sandboxes.js";
 import { userNamespaceOf } from "./sandboxes/user-namespaces.js";
 import {
+  addressReservations,
   containerRecords,
   exitsDirectory,
   type Layout,
@@ -55,8 +57,9 @@ export interface RuntimeOptions {
   readonly sharedImageRoot: string | undefined;
   readonly podCIDR: string;
   readonly seccompDirectory: string;
-  /** Networks of others. */
-  readonly cni: CNIDirectories;
+  readonly networks: NetworkSources;
+  /** Directories of CNI plugins. */
+  readonly cniPrograms: readonly string[];
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -106,7 +109,8 @@ export class Runtime {
       containerRecords: new RecordStore(containerRecords(layout), "container.json", containerCodec),
       clock: options.clock,
       logger,
-      cni: new CNINetwork(options.cni),
+      cni: new CNINetwork(options.cniPrograms),
+      networks: new NetworkConfigurations(options.networks, addressReservations(layout), logger),
       seccompDirectory: options.seccompDirectory,
       onEvent: (event) => this.#events.emit("event", event),
     };
@@ -134,8 +138,8 @@ export class Runtime {
     const ranges = text.split(",").map((part) => part.trim());
     const [range, ipv6] = [ranges.find((part) => !part.includes(":")), ranges.find((part) => part.includes(":"))];
     if (range === undefined) throw new RuntimeError("INVALID_ARGUMENT", `invalid pod CIDR "${text}": must have an IPv4 range`);
-    this.sandboxes.podRanges = ranges;
     this.sandboxes.setAddressRange(parseAddressRange(range), ipv6 === undefined ? undefined : parseIPv6Range(ipv6));
+    this.environment.networks.setRanges(ranges);
     if (ipv6 !== undefined) enableForwarding(this.environment.logger, "ipv6/conf/all/forwarding");
   }
 

@@ -37,6 +37,7 @@ export const limitTypes: readonly string[] = [
   "DeviceFilesAvailable",
   "UserNamespacesAvailable",
   "CapabilitiesAvailable",
+  "SinglePodNetwork",
 ];
 
 export interface NodeLimit {

@@ -82,8 +82,8 @@ export interface SandboxLaunch {
   readonly exitDraft: string;
   /** "empty": its own, to which others add links. Undefined: the node's network. */
   readonly network: PodNetwork | "empty" | undefined;
-  /** File that pins an empty network namespace; made here. */
-  readonly networkPin: string;
+  /** File that pins the network namespace for plugins; made here. */
+  readonly networkPin: string | undefined;
   readonly newUtsNamespace: boolean;
   readonly newIpcNamespace: boolean;
   readonly newPidNamespace: boolean;
@@ -154,7 +154,8 @@ function emitNamespaces(program: Program, launch: SandboxLaunch, nodeSocket: Var
     (launch.newIpcNamespace ? CLONE_NEWIPC : 0);
   if (launch.users !== undefined) emitJoin(program, launch.users.holder, flags);
   else if (flags !== 0) program.call("unshare", [flags], { note: "sandbox namespaces" });
-  if (launch.network !== undefined && nodeSocket !== undefined) emitNetwork(program, launch.network, nodeSocket, launch.networkPin);
+  if (launch.network !== undefined && nodeSocket !== undefined) emitNetwork(program, launch.network, nodeSocket);
+  if (launch.networkPin !== undefined) emitPin(program, "/proc/self/ns/net", launch.networkPin);
   if (launch.newUtsNamespace) {
     const bytes = new TextEncoder().encode(launch.hostname);
     program.call("sethostname", [program.bytes(bytes), bytes.length], { note: launch.hostname });
@@ -186,13 +187,8 @@ function emitPin(program: Program, namespace: string, pin: string): void {
   program.call("mount", [program.text(namespace), program.text(pin), 0, MS_BIND, 0], { note: pin });
 }
 
-function emitEmptyNetwork(program: Program, pin: string): void {
-  emitNetlink(program, emitNetlinkSocket(program), encodeLinkUp(loopbackIndex), "set link lo up");
-  emitPin(program, "/proc/self/ns/net", pin);
-}
-
-function emitNetwork(program: Program, network: PodNetwork | "empty", nodeSocket: Variable, pin: string): void {
-  if (network === "empty") return emitEmptyNetwork(program, pin);
+function emitNetwork(program: Program, network: PodNetwork | "empty", nodeSocket: Variable): void {
+  if (network === "empty") return emitNetlink(program, emitNetlinkSocket(program), encodeLinkUp(loopbackIndex), "set link lo up");
   const namespace = program.variable();
   program.call("openat", [AT_FDCWD, program.text("/proc/self/ns/net"), O_RDONLY | O_CLOEXEC], {
     into: namespace,

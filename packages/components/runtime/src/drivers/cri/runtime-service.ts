@@ -198,11 +198,11 @@ export function createRuntimeService(runtime: Runtime, streaming: StreamingServe
   };
 }
 
-function networkProblem({ environment, sandboxes }: Runtime): string | undefined {
+function networkProblem({ environment }: Runtime): string | undefined {
   try {
-    const list = environment.cni.current();
-    if (list !== undefined) environment.cni.checkInstalled(list);
-    return list !== undefined || sandboxes.hasAddresses ? undefined : "no pod CIDR was set";
+    const plugins = environment.networks.current();
+    if (plugins !== undefined) environment.cni.checkInstalled(plugins.list);
+    return undefined;
   } catch (error) {
     return (error as Error).message;
   }
@@ -222,6 +222,7 @@ function describeRuntime(runtime: Runtime, verbose: boolean): StatusResponse {
               reason: "NetworkPluginNotReady",
               message: `Network plugin returns error: ${problem}`,
             },
+        ...[runtime.environment.networks.describeSecondNetwork() ?? []].flat(),
         ...describeLimits(runtime.environment.privileges, runtime.cgroups.hasLimits),
       ],
     },

@@ -4,7 +4,7 @@
 // Source: containernetworking/cni SPEC.md (1.1.0), libcni.
 
 import { spawn } from "node:child_process";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { outcomeOf } from "@lenj/base";
 import {
   type Attachment,
@@ -14,7 +14,6 @@ import {
   isSince,
   type NetworkList,
   type NetworkPlugin,
-  parseNetworkList,
   pluginEnvironment,
   pluginInput,
 } from "../../core/cni/network-list.js";
@@ -23,29 +22,9 @@ import type { CNIRecord } from "../../core/records.js";
 
 const pluginMsMax = 120_000;
 
-export interface CNIDirectories {
-  /** Of configurations; empty: there are none. */
-  readonly configurations: string;
-  readonly programs: readonly string[];
-}
-
 export class CNINetwork {
-  constructor(readonly directories: CNIDirectories) {}
-
-  /** The first configuration by name, as other runtimes choose it; undefined: pods have the runtime's own network. Throws RuntimeError. */
-  current(): NetworkList | undefined {
-    const { configurations } = this.directories;
-    if (configurations === "" || !existsSync(configurations)) return undefined;
-    const [name] = readdirSync(configurations)
-      .filter((file) => /\.(conflist|conf|json)$/.test(file))
-      .sort();
-    if (name === undefined) return undefined;
-    try {
-      return parseNetworkList(readFileSync(`${configurations}/${name}`, "utf8"));
-    } catch (error) {
-      throw new RuntimeError("UNKNOWN", `cni config load failed: ${configurations}/${name}: ${(error as Error).message}`, { cause: error });
-    }
-  }
+  /** `programs`: the directories of the plugins' binaries. */
+  constructor(readonly programs: readonly string[]) {}
 
   /** Throws RuntimeError if the binary of a plugin, or of its IPAM plugin, is missing. */
   checkInstalled({ plugins }: NetworkList): void {
@@ -54,7 +33,7 @@ export class CNINetwork {
   }
 
   #findProgram(type: string): string {
-    const { programs } = this.directories;
+    const { programs } = this;
     const program = programs.map((directory) => `${directory}/${type}`).find((path) => existsSync(path));
     if (program === undefined)
       throw new RuntimeError("NOT_FOUND", `failed to find plugin ${JSON.stringify(type)} in path [${programs.join(" ")}]`);
@@ -62,8 +41,7 @@ export class CNINetwork {
   }
 
   /** Rejects with the failed plugin's words; what was done until then is for `remove` to undo. */
-  async add(pod: Attachment, { list, ranges }: CNIRecord): Promise<{ result: unknown; addresses: string[] }> {
-    let result: unknown;
+  async add(pod: Attachment, { list, ranges, result }: CNIRecord): Promise<{ result: unknown; addresses: string[] }> {
     for (const plugin of list.plugins)
       result = JSON.parse(
         await this.#call("ADD", { pod, plugin, input: pluginInput(list, plugin, { config: pod.config, ranges }, result) }),
@@ -86,7 +64,7 @@ export class CNINetwork {
 
   async #call(command: Command, call: { pod: Attachment; plugin: NetworkPlugin; input: string }): Promise<string> {
     const { type } = call.plugin;
-    const { programs } = this.directories;
+    const { programs } = this;
     const program = this.#findProgram(type);
     const env = { PATH: process.env["PATH"] ?? "", ...pluginEnvironment(command, call.pod, programs) };
     const child = spawn(program, [], { env, timeout: pluginMsMax, killSignal: "SIGKILL" });

@@ -8,17 +8,25 @@
 import { randomBytes } from "node:crypto";
 import { existsSync, mkdirSync } from "node:fs";
 import { hostname as nodeHostname } from "node:os";
-import { type IPRange, KeyedLock } from "@lenj/base";
+import { type IPRange, invariant, KeyedLock } from "@lenj/base";
 import { removeFile, removeTree } from "@lenj/component-base";
 import { type LinuxContainerResources, NamespaceMode, type PodSandboxConfig } from "@lenj/proto/cri";
 import { CLONE_NEWIPC, CLONE_NEWNET, CLONE_NEWUTS } from "@lenj/syscalls";
 import { AddressPool, type AddressRange } from "../../core/address-pool.js";
+import { builtInResultOf, podMTUBytes } from "../../core/cni/built-in-network.js";
 import type { Attachment } from "../../core/cni/network-list.js";
 import { RuntimeError } from "../../core/errors.js";
 import { addressAt } from "../../core/ipv6-range.js";
 import { assembleSandbox, assembleTeardown, type PodNetwork, type Teardown } from "../../core/launch/sandbox-program.js";
 import { limitOf } from "../../core/memory-limits.js";
-import { type CNIRecord, cgroupParentOf, type SandboxRecord, sandboxName } from "../../core/records.js";
+import {
+  addressesOfSandbox,
+  type CNIRecord,
+  cgroupParentOf,
+  hasOwnAddresses,
+  type SandboxRecord,
+  sandboxName,
+} from "../../core/records.js";
 import { planSysctls } from "../../core/sysctls.js";
 import { type Environment, nowNanoseconds } from "../environment.js";
 import type { WatchedShim } from "../launcher/exit-watch.js";
@@ -33,7 +41,6 @@ import { checkUserNamespace, holdNamespaces, userNamespaceOf } from "./user-name
 const sharedMemoryBytes = 64 * 1024 * 1024;
 /** Host ends of pods' links get interface indexes from here on: the last part is the pod's address. */
 const linkIndexBase = 0x100000;
-const podMTUBytes = 1500;
 /** As sandboxes of upstream's kubelet: the pause process goes last. */
 const pauseOomScore = -998;
 /** A shim that takes longer to tear down is stuck, or stopped. */
@@ -50,8 +57,6 @@ export class Sandboxes {
   readonly #hostPorts: HostPortRules;
   #addresses: AddressPool | undefined;
   #ipv6: IPRange | undefined;
-  /** The node's pod CIDRs, as passed to CNI plugins. */
-  podRanges: readonly string[] = [];
 
   constructor(
     private readonly environment: Environment,
@@ -65,19 +70,15 @@ export class Sandboxes {
   setAddressRange(range: AddressRange, ipv6?: IPRange): void {
     this.#ipv6 = ipv6;
     const pool = new AddressPool(range);
-    for (const record of this.records.values()) if (record.ip !== "" && record.cni === undefined) pool.adopt(record.id, record.ip);
+    for (const record of this.records.values()) if (record.ip !== "") pool.adopt(record.id, record.ip);
     this.#addresses = pool;
   }
 
   /** Stops the sandboxes whose address is outside the range, which no other node routes. The kubelet creates them again. */
   async stopOutsideRange(): Promise<void> {
     const pool = this.#addresses && new AddressPool(this.#addresses.range);
-    const outside = [...this.records.values()].filter(({ id, ip, cni }) => ip !== "" && cni === undefined && pool?.adopt(id, ip) === false);
+    const outside = [...this.records.values()].filter((record) => hasOwnAddresses(record) && pool?.adopt(record.id, record.ip) === false);
     await Promise.all(outside.map(({ id }) => this.stop(id)));
-  }
-
-  get hasAddresses(): boolean {
-    return this.#addresses !== undefined;
   }
 
   /** Finds what an earlier run left. Pause processes that are alive are taken over. */
@@ -138,12 +139,12 @@ export class Sandboxes {
   }
 
   async #create(id: string, config: PodSandboxConfig, runtimeHandler: string): Promise<void> {
-    const { layout, cgroups, sandboxRecords } = this.environment;
+    const { layout, cgroups, sandboxRecords, networks } = this.environment;
     const usesNodeNetwork = config.linux?.securityContext?.namespaceOptions?.network === NamespaceMode.NODE;
-    const list = usesNodeNetwork ? undefined : this.environment.cni.current();
-    const cni = list && { list, ranges: this.podRanges };
-    const network = usesNodeNetwork ? undefined : cni === undefined ? this.#attach(id) : "empty";
+    const plugins = usesNodeNetwork ? undefined : networks.current();
+    const network = usesNodeNetwork ? undefined : plugins === undefined || plugins.isChained ? this.#attach(id) : "empty";
     const own = network === "empty" ? undefined : network;
+    const cni = plugins && own ? { ...plugins, result: resultOf(own, networkPin(layout, id), plugins) } : plugins;
     const hostname = usesNodeNetwork ? nodeHostname() : config.hostname || id.slice(0, 12);
     const sharesProcesses = (config.linux?.securityContext?.namespaceOptions?.pid ?? NamespaceMode.POD) === NamespaceMode.POD;
     const record: SandboxRecord = {
@@ -158,6 +159,7 @@ export class Sandboxes {
       state: { name: "notReady" },
     };
     this.#save(record);
+    if (own !== undefined) networks.reserve(id, addressesOfSandbox(record));
     writeSandboxFiles(sandboxRecords.directoryOf(id), { hostname, dns: config.dnsConfig });
     mkdirSync(runDirectory(layout, id), { recursive: true, mode: 0o711 });
     if (sharesProcesses) {
@@ -187,6 +189,8 @@ export class Sandboxes {
         "UNKNOWN",
         `failed to setup network for sandbox ${JSON.stringify(id)}: the CNI plugins returned no IP address`,
       );
+    if (cni.isChained) return { ...record, cni: { ...cni, result } };
+    this.#addresses?.adopt(id, ip);
     return { ...record, ip, ipv6: addresses.find((address) => address !== ip && address.includes(":")), cni: { ...cni, result } };
   }
 
@@ -249,7 +253,7 @@ export class Sandboxes {
       exitFile: exits.fileOf(id),
       exitDraft: exitDraft(layout, id),
       network,
-      networkPin: networkPin(layout, id),
+      networkPin: record.cni && networkPin(layout, id),
       newUtsNamespace: network !== undefined,
       newIpcNamespace: ownIPC,
       newPidNamespace: namespaces?.pid !== NamespaceMode.NODE,
@@ -271,7 +275,7 @@ export class Sandboxes {
 
   #attach(id: string): PodNetwork {
     const pool = this.#addresses;
-    if (pool === undefined) throw new RuntimeError("UNKNOWN", `failed to setup network for sandbox "${id}": cni plugin not initialized`);
+    invariant(pool !== undefined, () => "the built-in network is chosen only once it has a range");
     const { ip, offset } = pool.allocate(id);
     const ipv6 = this.#ipv6 && { podIP: addressAt(this.#ipv6, offset), gateway: addressAt(this.#ipv6, 1) };
     return { hostName: linkName(id), hostIndex: linkIndexBase + offset, podIP: ip, gateway: pool.gateway, ipv6, mtuBytes: podMTUBytes };
@@ -324,6 +328,7 @@ export class Sandboxes {
     for (const pin of [networkPin(layout, id), usersPin(layout, id)]) removeFile(pin);
     removeTree(runDirectory(layout, id));
     removeFile(exits.fileOf(id));
+    if (record !== undefined && hasOwnAddresses(record)) this.environment.networks.release(addressesOfSandbox(record));
     this.#addresses?.release(id);
   }
 
@@ -358,6 +363,12 @@ export class Sandboxes {
 type SandboxNetwork = Parameters<typeof assembleSandbox>[0]["network"];
 
 const hasHostPorts = (config: PodSandboxConfig): boolean => config.portMappings.some((mapping) => mapping.hostPort > 0);
+
+function resultOf({ hostName, podIP, gateway, ipv6 }: PodNetwork, namespace: string, { list }: CNIRecord): object {
+  const second = ipv6 === undefined ? [] : [{ ip: ipv6.podIP.text, gateway: ipv6.gateway.text }];
+  const addresses = [{ ip: podIP.join("."), gateway: gateway.join(".") }, ...second];
+  return builtInResultOf(list.cniVersion, { hostName, namespace, addresses });
+}
 
 function linkName(id: string): string {
   return `veth${id.slice(0, 10)}`;

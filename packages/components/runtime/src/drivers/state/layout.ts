@@ -30,6 +30,8 @@ export const pipe = (
 ): string => `${runDirectory(layout, containerID)}/${name}`;
 /** How far a container's output is in its log. */
 export const outputJournal = (layout: Layout, containerID: string): string => `${runDirectory(layout, containerID)}/output-journal`;
+/** The data directory of host-local for the built-in network. */
+export const addressReservations = (layout: Layout): string => `${layout.state}/ipam`;
 
 /** The name of every shim in process lists. */
 export const shimName = "lenj-shim";
