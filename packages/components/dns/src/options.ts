@@ -11,6 +11,7 @@ export const dnsFlags = {
     "",
   ),
   hosts: mapFlag("Further names to resolve, each with an IPv4 address, as NAME=ADDRESS; *SUFFIX matches all names with that suffix"),
+  "hosts-file": stringFlag("Path of a file like /etc/hosts with further names; it may change, or be missing", ""),
   "config-map": stringFlag(
     "NAMESPACE/NAME of a ConfigMap with a Corefile, whose kubernetes, hosts, rewrite and forward are followed; empty for none",
     "",

@@ -10,6 +10,7 @@ import { openMapping, removeNamespaces } from "@lenj/lab/backends";
 import { findLabToStop, type Lab, readUserText, stateOfKindCluster } from "@lenj/lab/drivers";
 import type { Command } from "commander";
 import { findUpstream } from "../drivers/find-upstream.js";
+import { hostSocketVariable, repeatOnHost } from "../drivers/host-commands.js";
 import { type ConvertedCluster, convertClusterFile } from "../kind/cluster-file.js";
 import { findCluster, type Log, listClusters, nodeNamesOf, withClusterLock } from "../kind/drivers/clusters.js";
 import { findUnusablePorts } from "../kind/drivers/host-ports.js";
@@ -38,6 +39,13 @@ const defaults: UpFlags = { compact: true, isolateNodes: true, registryPort: 0, 
 
 /** `up` is the command `lenj up`, whose options $LENJ_KIND_OPTIONS names. */
 export async function createCluster(options: CreateOptions, up: Command, log: Log): Promise<void> {
+  const hostSocket = process.env[hostSocketVariable];
+  if (hostSocket !== undefined) {
+    // The file may be a pipe that only this process has.
+    const text = await readConfigText(options.config);
+    process.exitCode = await repeatOnHost(hostSocket, text === undefined ? [] : ["--config=-"], text ?? "");
+    return;
+  }
   const file = process.env["LENJ_KIND_OPTIONS"];
   const own = file ? readUpConfig(file, up) : {};
   const release = own.upstream === undefined ? undefined : releaseOfUpstream(await findUpstream(own.upstream));
@@ -114,8 +122,11 @@ function withoutDecided(own: UpFlags, cluster: UpFlags, hasFile: boolean, log: L
 
 const prefixOf = (config: string | undefined): string => (config ? `${config === "-" ? "standard input" : config}: ` : "");
 
+const readConfigText = async (config: string | undefined): Promise<string | undefined> =>
+  config === "-" ? await readAll(process.stdin) : config ? readUserText(config) : undefined;
+
 async function readCluster({ name, config, image }: CreateOptions, defaultVersion: string): Promise<ConvertedCluster> {
-  const text = config === "-" ? await readAll(process.stdin) : config ? readUserText(config) : undefined;
+  const text = await readConfigText(config);
   try {
     return convertClusterFile(text, {
       name,

@@ -155,6 +155,13 @@ export function addKind(program: Command): void {
     .option(...name)
     .option(...nodes);
 
+  add(
+    kind,
+    "connect [names...]",
+    "route pods and Services between clusters with different subnets (default: all clusters); kind has no such command",
+    async (_, names) => (await import("../actions/kind-connect.js")).connect(names, log),
+  );
+
   add(kind, "version", "print the versions of kind's command line and of Lenj", () =>
     process.stdout.write(`${isQuiet() ? kindVersion : describeVersion()}\n`),
   );

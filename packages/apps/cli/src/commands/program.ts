@@ -27,6 +27,7 @@ import { addPlace } from "./place.js";
 import { addPlayground } from "./playground.js";
 import { addRestore } from "./restore.js";
 import { addRewind } from "./rewind.js";
+import { addRun } from "./run.js";
 import { addScale } from "./scale.js";
 import { addSchema } from "./schema.js";
 import { addShell } from "./shell.js";
@@ -42,7 +43,7 @@ const groups: Readonly<Record<string, readonly ((program: Command, context: Prog
   "Inspection:": [addStatus, addDashboard, addEvents, addLogs, addWhy, addPlace],
   "Fault injection:": [addFaults, addExperiment, addCheckOperator],
   "Snapshots:": [addSnapshot, addRewind, addFork, addRestore],
-  "Cluster access:": [addKubectl, addKubeconfig, addEnv, addShell, addImage, addStore],
+  "Cluster access:": [addKubectl, addKubeconfig, addEnv, addShell, addRun, addImage, addStore],
   "Other:": [addLearn, addPlayground, addExamples, addSchema, addEnvtest, addFixture, addCompletion],
 };
 

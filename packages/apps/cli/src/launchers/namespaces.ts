@@ -1,4 +1,5 @@
 // Starts and stops a lab of the namespaces backend.
+
 import { ensureBuiltInImages } from "@lenj/images/build";
 import { ImageStore } from "@lenj/images/store";
 import { groupByProcess, planTopology } from "@lenj/lab";
@@ -10,12 +11,14 @@ import {
   startJoinHelper,
   startMachineHelper,
   startNamespaces,
+  startOnSharedNetwork,
   unfitFileSystemAt,
   writeResolvConf,
 } from "@lenj/lab/backends";
 import { isUp, type Lab, refuseContainers, stopInOrder } from "@lenj/lab/drivers";
 import { checkHost } from "../drivers/check-host.js";
 import { followStart, type Progress } from "../drivers/follow-start.js";
+import { hostSocketVariable } from "../drivers/host-commands.js";
 import { reportEgress } from "./egress.js";
 import { type Launcher, type StartRequest, saveLab, withListeners } from "./launcher.js";
 
@@ -23,6 +26,10 @@ export const launcher: Launcher = { checkHost, isUp, start, complete, waitUntilR
 
 async function start(request: StartRequest): Promise<Lab> {
   const { existing, say } = request;
+  if (process.env[hostSocketVariable] !== undefined)
+    throw new Error(
+      "Cannot start a lab under `lenj run`, because the host would not see its ports. Start it first, or use `kind create cluster`.",
+    );
   if (existing !== undefined) {
     refuseContainers(existing, "docker compose up -d");
     await removeNamespaces(existing);
@@ -30,13 +37,18 @@ async function start(request: StartRequest): Promise<Lab> {
   }
   checkMounts(request.config);
   return await withListeners(request, async (ports, listeners) => {
-    const lab = await saveLab(request, ports);
-    const unfit = unfitFileSystemAt(lab.paths.state);
-    if (unfit !== undefined) say(`the state directory is on ${unfit}, so writable layers are kept in memory (choose another with --state)`);
-    const processes = groupByProcess(planTopology(lab.config, lab.paths).processes);
-    say(`starting ${processes.length} processes (a few seconds, longer on a busy host)`);
-    writeResolvConf(lab);
-    await startNamespaces(lab, listeners);
+    const startAt: Parameters<typeof startOnSharedNetwork>[1] = async ({ neighbour, ...place }) => {
+      const lab = await saveLab({ ...request, config: { ...request.config, ...place } }, ports);
+      const unfit = unfitFileSystemAt(lab.paths.state);
+      if (unfit !== undefined)
+        say(`the state directory is on ${unfit}, so writable layers are kept in memory (choose another with --state)`);
+      const processes = groupByProcess(planTopology(lab.config, lab.paths).processes);
+      say(`starting ${processes.length} processes (a few seconds, longer on a busy host)`);
+      writeResolvConf(lab);
+      await startNamespaces(lab, listeners, neighbour);
+      return lab;
+    };
+    const lab = await startOnSharedNetwork({ state: request.state, kind: request.config.kind }, startAt, say);
     await openOutside(lab);
     startMachineHelper(lab);
     await reportEgress(lab, say);

@@ -21,6 +21,7 @@ import { type DNSOptions, describeLoops, dnsFlags, parseResolvConf, parseUpstrea
 import { createClusterView } from "./cluster-view.js";
 import { followConfigMap } from "./config-map.js";
 import { DNSServer, type Query } from "./dns-server.js";
+import { followHostsFile } from "./hosts-file.js";
 import { OutsideAnswers } from "./outside-answers.js";
 
 async function start(options: DNSOptions, context: ComponentContext): Promise<RunningComponent> {
@@ -52,8 +53,8 @@ async function start(options: DNSOptions, context: ComponentContext): Promise<Ru
   const listen = parseBindAddress(options.listenAddress) ?? { address: "0.0.0.0", port: 53 };
   const upstreams = await readUpstreams(options);
   const outside = new OutsideAnswers(upstreams, view, () => clock.monotonicMs());
-  const hosts = new Map(Object.entries(options.hosts));
-  const cluster = (question: Question): Answer => answerQuestion(question, view, options.clusterDomain, serial, hosts);
+  const hosts = followHostsFile(options.hostsFile, options.hosts);
+  const cluster = (question: Question): Answer => answerQuestion(question, view, options.clusterDomain, serial, hosts());
   const sources = { blocks: defaultBlocks, cluster };
   const events = options.configMap === "" ? undefined : new EventSink({ client, clock, random, logger });
   if (events !== undefined)

@@ -1,20 +1,22 @@
 // The lab's helper on the host: pulls images that nodes ask for, identifies the registry's clients, listens for Services, and carries the
 // lab's egress. `lenj up` starts it; it ends with the supervisor.
+
 import { LabChannel } from "../api/drivers/lab-channel.js";
 import { LabDownError } from "../api/errors.js";
 import { serveClientChecks } from "../backends/namespaces/drivers/local-clients.js";
 import { pullWanted } from "../backends/namespaces/drivers/serve-pull-requests.js";
-import { bindHostRelays, serveHostRelays } from "../backends/namespaces/network/drivers/host-relays.js";
+import { serveHostRelays } from "../backends/namespaces/network/drivers/host-relays.js";
 import { listenForServices } from "../backends/namespaces/network/drivers/service-listeners.js";
 import { keepSlirp } from "../backends/namespaces/network/drivers/slirp.js";
+import { serveBinds } from "../backends/namespaces/network/drivers/socket-binder.js";
 import { readLab } from "../state/drivers/lab-state.js";
 
 const [node = "", program = "", state = "", mode] = process.argv;
-const lab = readLab(state);
 process.stdout.on("error", () => {}); // The disk is full.
 const say = (text: string): void => void process.stdout.write(`${new Date().toISOString()} ${text}\n`);
 
 async function serve(): Promise<void> {
+  const lab = readLab(state);
   const channel = new LabChannel(lab.paths);
   const report = (error: unknown): void => say(String(error));
   serveClientChecks(lab.paths).catch(report);
@@ -25,7 +27,7 @@ async function serve(): Promise<void> {
   await Promise.race([listenForServices(channel), ...(lab.config.pullThrough === false ? [] : [pullWanted(channel, lab.config, say)])]);
 }
 
-void (mode === "bind" ? bindHostRelays(lab) : serve())
+void (mode === "bind" ? serveBinds() : serve())
   .catch((error: unknown) => {
     if (!(error instanceof LabDownError)) throw error;
   })

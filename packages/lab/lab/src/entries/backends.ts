@@ -31,6 +31,8 @@ export { addressTowards, becomeNode, type Enrolment, remainNode, requestLink, wr
 export { startJoinHelper } from "../remote-hosts/drivers/join-helper.js";
 export { clusterInfo, joinRules, tokenSecret } from "../remote-hosts/join-objects.js";
 export { linkDevice } from "../remote-hosts/link.js";
+export { NetworkClient } from "../shared-network/drivers/client.js";
+export { connectClusters, startOnSharedNetwork } from "../shared-network/drivers/clusters.js";
 export { forkState } from "../snapshots/drivers/fork.js";
 export { discardUnsyncedLayers, hasLostLayers } from "../snapshots/drivers/node-images.js";
 export { restoreBackup } from "../snapshots/drivers/restore-backup.js";

@@ -120,6 +120,8 @@ export interface KindCluster {
   readonly controlPlanes: number;
   /** Which addresses it has on the network that the user's clusters share. Each start chooses it. */
   readonly block?: number;
+  /** The clusters whose pods and Services its nodes route. */
+  readonly connectedTo?: readonly string[];
   readonly portMappings?: readonly PortMapping[];
   /** Further names and addresses for the API server's certificate. */
   readonly certSANs?: readonly string[];
@@ -209,5 +211,7 @@ export const resolvConfOf = ({ state }: Pick<LabPaths, "state">): string => `${s
 
 /** The lab API and the supervisor's internal service, both gRPC. */
 export const apiSocketOf = ({ sockets }: LabPaths): string => `${sockets}/api.sock`;
+/** The names on the network that kind clusters share, for cluster DNS. */
+export const hostsFileOf = ({ sockets }: LabPaths): string => `${sockets}/hosts`;
 /** An HTTP CONNECT proxy to addresses inside the lab. */
 export const tunnelSocketOf = ({ sockets }: LabPaths): string => `${sockets}/tunnel.sock`;

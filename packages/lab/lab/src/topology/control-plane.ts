@@ -1,5 +1,7 @@
 // The control-plane processes of a lab with their flags. Pure.
+
 import { labRanges } from "@lenj/base";
+import { loadBalancerRangeOf } from "../shared-network/plan.js";
 import {
   addressPlan,
   apiserverAddress,
@@ -163,7 +165,7 @@ export function controllerManagerProcess(config: LabConfig, paths: LabPaths): Pr
 }
 
 const provisioningArgsOf = (config: LabConfig, paths: LabPaths): string[] => [
-  `--load-balancer-range=${labRanges.loadBalancers}`,
+  `--load-balancer-range=${loadBalancerRangeOf(config)}`,
   // All nodes mount it, so that a volume can move between them.
   `--volume-folder=${volumeDirectory}`,
   ...(config.backend === "process" ? ["--fake-volumes"] : []),
@@ -213,7 +215,7 @@ export function dnsProcess(ordinal: number, config: LabConfig, paths: LabPaths):
       `--cluster-domain=${addressPlan.clusterDomain}`,
       `--healthz-bind-address=${address}:${dnsHealthPort}`,
       `--metrics-bind-address=${address}:${dnsMetricsPort}`,
-      ...hostDNSArgsOf(config),
+      ...hostDNSArgsOf(config, paths),
       ...(config.hasSystemPods === true ? ["--config-map=kube-system/coredns"] : []),
     ],
     ...(ordinal > (config.dnsReplicas ?? 1) && { joinsFirstReplica: true }),

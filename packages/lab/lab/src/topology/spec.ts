@@ -18,8 +18,11 @@ export type ProcessKind =
 export interface Host {
   readonly name: string;
   readonly address: string;
-  /** A node is a sandbox with namespaces of its own; a control-plane host is a network namespace; the rest is on another host. */
-  readonly kind: "control-plane" | "node" | "machine";
+  /**
+   * A node is a sandbox with namespaces of its own; a control-plane host is a network namespace; a machine is on another host. The last
+   * two have no address: they are bridges, with another cluster or programs of the host behind them.
+   */
+  readonly kind: "control-plane" | "node" | "machine" | "cluster" | "client";
   /** It answers at all of these addresses, too. */
   readonly range?: string;
   /** Addresses of the hosts whose place it takes. */

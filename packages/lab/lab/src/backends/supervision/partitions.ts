@@ -10,6 +10,8 @@ export type Link = readonly [from: string, to: string];
 export class Partitions {
   /** By setting. */
   #active: ReadonlyMap<string, readonly Link[]> = new Map();
+  /** By setting: those that cut their target from all hosts. */
+  readonly #total = new Map<string, Fault<"partition">>();
   readonly #lock = new KeyedLock();
 
   /** `block` replaces all blocked links. */
@@ -34,8 +36,8 @@ export class Partitions {
   linksOf({ target, from, oneWay = false }: Fault<"partition">): Link[] {
     const hosts = this.hosts();
     // The control plane stays reachable: `lenj status` and kubectl come from the lab's address.
-    const isNode = hosts.some(({ name, kind }) => name === target && kind === "node");
-    const others = from === undefined ? [...hosts.map(({ name }) => name), ...(isNode ? [labHost] : [])] : [from];
+    const isCutFromLab = hosts.some(({ name, kind }) => name === target && kind !== "control-plane" && kind !== "machine");
+    const others = from === undefined ? [...hosts.map(({ name }) => name), ...(isCutFromLab ? [labHost] : [])] : [from];
     return others
       .filter((other) => other !== target)
       .flatMap((other): Link[] =>
@@ -49,7 +51,17 @@ export class Partitions {
   }
 
   set(fault: Fault<"partition">): Promise<void> {
+    if (fault.from === undefined) this.#total.set(settingOf(fault), fault);
     return this.#change((active) => [...active, [settingOf(fault), this.linksOf(fault)]]);
+  }
+
+  /** A host that is cut from all others is cut from a new one too. */
+  async onHostAdded(host: string): Promise<void> {
+    const addedTo = (setting: string): Link[] => {
+      const fault = this.#total.get(setting);
+      return fault === undefined ? [] : this.linksOf({ ...fault, from: host });
+    };
+    if (this.#active.size > 0) await this.#change((active) => active.map(([setting, links]) => [setting, [...links, ...addedTo(setting)]]));
   }
 
   delete(fault: Fault<"partition">): Promise<void> {

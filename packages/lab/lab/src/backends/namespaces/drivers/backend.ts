@@ -37,7 +37,7 @@ export async function serveSupervisor(parts: SupervisorParts): Promise<() => voi
   const pods: PodHost = {
     client: parts.client,
     initPidOf: (node) => supervisor.initPidOf(node),
-    peerGroups: () => new Map(ownPeerGroupsOf(rangesOf(supervisor.config))),
+    peerGroups: () => new Map([...ownPeerGroupsOf(rangesOf(supervisor.config)), ...supervisor.peers.groups]),
     runtimeSocket: new URL(supervisor.config.containerRuntime === "containerd" ? containerdSocket : runtimeSocket).pathname,
     hostsDirectory: paths.hosts,
   };
@@ -63,8 +63,9 @@ export async function serveSupervisor(parts: SupervisorParts): Promise<() => voi
     },
     internal: {
       addRemoteHost: ({ link, ...host }) => supervisor.adoptMachine(host, link).then(empty),
-      removeRemoteHost: ({ name }) => supervisor.forgetMachine(name).then(empty),
+      removeRemoteHost: ({ name }) => supervisor.forgetOutsider(name).then(empty),
       routePods: ({ podCidrs, address }) => supervisor.routePods(podCidrs, address).then(empty),
+      ...supervisor.peers.handlers,
       ...parts.internal,
     },
   });

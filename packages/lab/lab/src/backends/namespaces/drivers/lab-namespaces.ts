@@ -25,9 +25,13 @@ import { nodeNamespaces } from "../nodes/drivers/node-sandbox.js";
 
 export { isRoot };
 
-/** A command line that runs another in new namespaces like a lab's. An ordinary user gets them inside a user namespace. */
-export const inNewNamespaces = (command: readonly string[]): [program: string, args: string[]] =>
-  asLabRoot([
+/** An ordinary user gets a user namespace: that of the process `neighbour`, or a new one. */
+export const asRootBeside = (neighbour: number | undefined, command: readonly string[]): [program: string, args: string[]] =>
+  neighbour === undefined || isRoot() ? asLabRoot(command) : ["nsenter", [`--target=${neighbour}`, ...userOptions(), "--", ...command]];
+
+/** A command line that runs another in new namespaces like a lab's. */
+export const inNewNamespaces = (command: readonly string[], neighbour?: number): [program: string, args: string[]] =>
+  asRootBeside(neighbour, [
     ...[
       "unshare",
       "--net",
@@ -59,7 +63,7 @@ export async function listenLocally(port: number): Promise<Server> {
 }
 
 /** Starts the supervisor in namespaces of its own and hands it the listeners. Resolves when it has taken over. */
-export async function startNamespaces(lab: Lab, listeners: readonly NamedListener[]): Promise<void> {
+export async function startNamespaces(lab: Lab, listeners: readonly NamedListener[], neighbour?: number): Promise<void> {
   if (isRoot()) await addGuardRoutes(lab.config);
   const log = openSync(`${lab.paths.logs}/supervisor.log`, "a", 0o600);
   // It calls nobody outside, and would parse the user's authorities at its start.
@@ -67,7 +71,7 @@ export async function startNamespaces(lab: Lab, listeners: readonly NamedListene
   // The shell is the first process of the PID namespace: it collects orphans while it waits for the supervisor, and ends with it.
   const mark = labMark(lab.config.id);
   const supervisor = [process.execPath, ...nodeArgs(["supervisor"], programFile("lab/dist/bin/supervise.js"))];
-  const command = inDelegatedScope(mark, ...inNewNamespaces(["sh", "-c", '"$@" & wait $!', mark, ...supervisor]));
+  const command = inDelegatedScope(mark, ...inNewNamespaces(["sh", "-c", '"$@" & wait $!', mark, ...supervisor], neighbour));
   const child = spawn(command.program, command.args, {
     detached: true,
     stdio: ["ignore", log, log, "ipc"],
@@ -104,8 +108,18 @@ export async function removeNamespaces(lab: Lab): Promise<void> {
 export function insideNetwork(lab: Lab, command: readonly string[]): string[] {
   const pid = readLabPid(lab);
   if (pid === undefined) throw new Error(describeStopped(lab.paths.state));
-  return ["nsenter", `--target=${pid}`, ...userOptions(), "--net", "--", ...command];
+  return insideNetworkOf(pid, command);
 }
+
+/** The same for the network of any process in a lab's user namespace. */
+export const insideNetworkOf = (pid: number, command: readonly string[]): string[] => [
+  "nsenter",
+  `--target=${pid}`,
+  ...userOptions(),
+  "--net",
+  "--",
+  ...command,
+];
 
 /** A command line that runs another on a node. Undefined unless the node is running on this host. */
 export function insideNode(lab: Lab, node: string, command: readonly string[]): string[] | undefined {

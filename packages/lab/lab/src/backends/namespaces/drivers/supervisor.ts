@@ -11,6 +11,7 @@ import { sizeOf } from "@lenj/node-autoscaler/groups";
 import type { EventLog } from "../../../events/drivers/event-log.js";
 import { nodeArgs, ownProgram } from "../../../host/drivers/own-programs.js";
 import { run } from "../../../host/drivers/run.js";
+import { NetworkPeers } from "../../../shared-network/drivers/peers.js";
 import { addressPlan as addresses } from "../../../topology/addresses.js";
 import type { LabConfig, LabPaths } from "../../../topology/config.js";
 import { volumeDirectory } from "../../../topology/control-plane.js";
@@ -26,6 +27,7 @@ import { Gateway } from "../network/drivers/gateway.js";
 import { ingressArgs, ingressProcess } from "../network/drivers/ingress.js";
 import { BridgeNetwork } from "../network/drivers/lab-network.js";
 import { mountResolvConf } from "../network/drivers/lab-resolver.js";
+import { type PodRoutes, PodRouteTable } from "../network/drivers/pod-route-table.js";
 import { type CgroupLayout, detectCgroups, recordHierarchies } from "../nodes/drivers/cgroups.js";
 import { writeContainerdConfig } from "../nodes/drivers/containerd.js";
 import { prepareNodeDisk } from "../nodes/drivers/node-disk.js";
@@ -34,6 +36,11 @@ import { discardSingleOwnerImages, prepareWritableLayers } from "../nodes/driver
 import { writeKubeletDropIn } from "../nodes/drivers/upstream-kubelet.js";
 import { SystemPodServer } from "../system-pods/drivers/system-pod-server.js";
 import { SupervisedProcess } from "./supervised-process.js";
+
+/** The lab's own address is a router, and its bridge a mere switch: the gateway's rules are not for what hosts send to each other. */
+const networkSettings = `cd /proc/sys/net
+echo 1 > ipv6/conf/all/forwarding; echo 0 > bridge/bridge-nf-call-iptables; echo 0 > bridge/bridge-nf-call-ip6tables
+echo 1 > ipv4/ip_forward; echo 0 > ipv4/conf/all/send_redirects; echo 0 > ipv4/conf/default/send_redirects`;
 
 export class Supervisor extends LabSupervisor {
   readonly #sandboxes = new Map<string, NodeSandbox>();
@@ -49,10 +56,12 @@ export class Supervisor extends LabSupervisor {
   readonly gateway: Gateway;
   readonly ingress: Gateway;
   protected network: BridgeNetwork | undefined;
-  /** Hosts on other machines, by name. */
-  readonly #machines = new Map<string, Host>();
+  readonly peers: NetworkPeers = new NetworkPeers(this);
+  readonly #podRoutes = new PodRouteTable({ onChanged: () => this.peers.onChanged() });
+  /** Hosts on other machines, other clusters and the clients, by name. */
+  readonly #outsiders = new Map<string, Host>();
   #onBuilt: () => void = () => {};
-  readonly #built = new Promise<void>((resolve) => {
+  readonly built = new Promise<void>((resolve) => {
     this.#onBuilt = resolve;
   });
 
@@ -79,7 +88,11 @@ export class Supervisor extends LabSupervisor {
   }
 
   override get hosts(): readonly Host[] {
-    return [...this.topology.hosts, ...this.#machines.values()];
+    return [...this.topology.hosts, ...this.#outsiders.values()];
+  }
+
+  get podRoutes(): PodRoutes {
+    return this.#podRoutes.current;
   }
 
   isPoweredOn(node: string): boolean {
@@ -103,11 +116,8 @@ export class Supervisor extends LabSupervisor {
     recordHierarchies(this.paths.hosts, this.#cgroups);
     discardSingleOwnerImages(this.paths.hosts);
     await run("mount", ["--bind", `${this.paths.hosts}/volumes`, volumeDirectory]);
-    await run("sh", [
-      "-c",
-      "echo 1 > /proc/sys/net/ipv4/ip_forward; echo 1 > /proc/sys/net/ipv6/conf/all/forwarding || true; echo 0 > /proc/sys/net/ipv4/conf/all/send_redirects; echo 0 > /proc/sys/net/ipv4/conf/default/send_redirects",
-    ]);
-    this.network = await BridgeNetwork.create(this.topology.hosts, this.config);
+    await run("sh", ["-c", networkSettings]);
+    this.network = await BridgeNetwork.create(this.topology.hosts, this.config, this.#podRoutes);
     // Everything waits for the control plane, which needs no node.
     for (const host of this.topology.hosts)
       if (host.kind === "control-plane") for (const process of this.processesOf(host.name)) process.start();
@@ -117,16 +127,30 @@ export class Supervisor extends LabSupervisor {
 
   /** Puts a link to another machine, which is in this namespace already, on the lab's network. Waits for that to be there. */
   async adoptMachine(host: Omit<Host, "kind">, link: string): Promise<void> {
-    await this.#built;
+    await this.built;
     await this.network?.adopt(host.name, link);
-    this.#machines.set(host.name, { ...host, kind: "machine" });
+    this.#outsiders.set(host.name, { ...host, kind: "machine" });
+  }
+
+  /** The same for a link to another cluster or a client, once the network is there. */
+  async plug(host: Host, link: string): Promise<void> {
+    const network = this.network as BridgeNetwork;
+    if (this.#outsiders.get(host.name)?.kind !== host.kind) {
+      if (this.hosts.some(({ name }) => name === host.name)) throw new Error(`the lab has another host of the name ${host.name}`);
+      await network.attachBridge(host);
+      this.#outsiders.set(host.name, host);
+      await this.partitions.onHostAdded(host.name);
+    }
+    await network.plug(host.name, link);
   }
 
   /** Its link is gone. */
-  async forgetMachine(name: string): Promise<void> {
-    if (!this.#machines.has(name)) return;
+  async forgetOutsider(name: string): Promise<void> {
+    const host = this.#outsiders.get(name);
+    if (host === undefined) return;
     await this.heal(name, undefined);
-    this.#machines.delete(name);
+    if (host.kind === "cluster") await this.setLink(name, undefined).then(() => this.network?.detach(name));
+    this.#outsiders.delete(name);
   }
 
   protected async stopNode(node: string, isGraceful: boolean): Promise<void> {
@@ -141,6 +165,7 @@ export class Supervisor extends LabSupervisor {
     await Promise.all(stopping);
     this.systemPods?.onPoweredOff(node);
     await this.volumes.onPoweredOff(node);
+    await this.peers.onPoweredOff(node);
     await this.network?.detach(node);
   }
 
@@ -183,6 +208,7 @@ export class Supervisor extends LabSupervisor {
     const ordinal = controlPlaneNodesOf(this.config).findIndex(({ name }) => name === host.name) + 1;
     if ((this.config.hasSystemPods || this.config.kind) && ordinal > 0)
       await run("nsenter", [`--net=/run/netns/${host.name}`, "nft", "-f", "-"], { input: formatControlPlanePorts(ordinal, this.config) });
+    await this.peers.onPoweredOn(host.name);
     const sandbox = await NodeSandbox.start({ labID: this.config.id, host, directory, cgroups: this.#cgroups, limits, files: this.config });
     this.#sandboxes.set(host.name, sandbox);
     await this.volumes.onPoweredOn(host.name, sandbox.initPid(), hasOwnKubelet);

@@ -3,7 +3,7 @@
 import { addressIn } from "@lenj/base";
 import { addressPlan } from "../../../topology/addresses.js";
 import type { LabConfig } from "../../../topology/config.js";
-import { forwarderAddress, type HostRelay, hostAddress, hostRelaysOf, kindClustersAddress } from "../../../topology/host-access.js";
+import { forwarderAddress, type HostRelay, hostAddress, hostRelaysOf } from "../../../topology/host-access.js";
 import { rangesOf } from "../../../topology/ranges.js";
 
 /** The name of the lab's end. */
@@ -44,9 +44,7 @@ export function formatHostRoutes(config: LabConfig): string {
   const neverOutside = ["0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", addressPlan.egressRange, rangesOf(config).pods[0]];
   return [
     "link set lo up",
-    ...[hostAddress, forwarderAddress, ...(config.kind === undefined ? [] : [kindClustersAddress])].map(
-      (address) => `route add local ${address} dev lo`,
-    ),
+    ...[hostAddress, forwarderAddress].map((address) => `route add local ${address} dev lo`),
     ...neverOutside.map((range) => `route add unreachable ${range} metric 1000`),
     "",
   ].join("\n");

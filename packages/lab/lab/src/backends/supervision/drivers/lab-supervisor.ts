@@ -233,7 +233,7 @@ export abstract class LabSupervisor {
       const added = next.hosts.filter((host) => !isIn(this.topology.hosts, host));
       this.#supervise(next.processes.filter(({ name }) => !this.#processes.has(name)));
       [this.topology, this.#config] = [next, config];
-      for (const { name } of added) await this.#powerOn(name);
+      for (const { name } of added) await this.#powerOn(name).then(() => this.partitions.onHostAdded(name));
     });
   }
 

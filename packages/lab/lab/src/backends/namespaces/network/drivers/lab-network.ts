@@ -2,7 +2,8 @@
 //
 // Owns:  the bridge, the hosts' namespaces (in a private /run/netns), and the rules that cut hosts off from each other.
 // Not:   what a node does inside its namespace.
-// F1. No interface leads out of the lab's network but what the user asked for: links to other machines that joined, and the way out through this one.
+// F1. No interface leads out of the lab's network but what the user asked for: links to other machines that joined, to the user's other kind
+//     clusters and to clients, and the way out through this one.
 // F2. Every host hangs on the bridge by an interface of its own, so a cut between two hosts is one rule on a pair of interfaces.
 // F3. A slow link belongs to its host: it is as slow after the host was off and on again.
 
@@ -10,6 +11,7 @@ import { readFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import type { LinkQuality } from "@lenj/faults";
 import { run, tryRun } from "../../../../host/drivers/run.js";
+import { formatPrivacyRules } from "../../../../shared-network/plan.js";
 import { addressPlan } from "../../../../topology/addresses.js";
 import type { LabConfig } from "../../../../topology/config.js";
 import { rangesOf } from "../../../../topology/ranges.js";
@@ -19,11 +21,11 @@ import { type DelayLine, startDelayLine } from "../../../faults/network/drivers/
 import { countLimited, isUnknownDiscipline, planShaping } from "../../../faults/network/link-plan.js";
 import type { CountedPackets } from "../../../network-faults.js";
 import type { Link } from "../../../supervision/partitions.js";
-import { formatBridgeLines, formatHostLines } from "../address-lines.js";
+import { formatBridgeLines, formatHostLines, formatIsolatedPort } from "../address-lines.js";
 import { blockedCounter, bridgePort, lossCounter } from "../filter-rules.js";
 import { type HostFlow, parseFlows } from "../host-flows.js";
 import { PacketFilter } from "./packet-filter.js";
-import { PodRouteTable } from "./pod-route-table.js";
+import type { PodRouteTable } from "./pod-route-table.js";
 
 /** Pairs of hosts beyond these are not counted. */
 const flowsMax = 65_535;
@@ -46,16 +48,15 @@ export class BridgeNetwork {
   #delayCheck: Promise<void> | undefined;
   readonly #delayLines = new Map<string, DelayLine[]>();
 
-  readonly podRoutes = new PodRouteTable();
-
   private constructor(
     readonly config: LabConfig,
     private readonly filter: PacketFilter,
+    readonly podRoutes: PodRouteTable,
   ) {}
 
   /** Makes the bridge and the hosts' namespaces. The calling process must be in a network namespace of the lab's own. */
-  static async create(hosts: readonly Host[], config: LabConfig): Promise<BridgeNetwork> {
-    const created = new BridgeNetwork(config, await PacketFilter.create(rangesOf(config)));
+  static async create(hosts: readonly Host[], config: LabConfig, podRoutes: PodRouteTable): Promise<BridgeNetwork> {
+    const created = new BridgeNetwork(config, await PacketFilter.create(rangesOf(config)), podRoutes);
     const bridge = `link add ${addressPlan.bridge} ${created.filter.addressOption(bridgePort)} type bridge forward_delay 0`;
     await run("ip", ["-batch", "-"], { input: ["link set lo up", bridge, ...formatBridgeLines(config)].join("\n") });
     // What gets through, counted by pair of interfaces. Kernels that cannot do so have a lab without it.
@@ -86,6 +87,21 @@ export class BridgeNetwork {
     this.#attached.add(host.name);
     const quality = this.#links.get(host.name);
     if (quality !== undefined) await this.#shape(host.name, quality);
+  }
+
+  /** Makes a host that is a bridge. Clusters and clients have links of their own to each other, so nothing passes from one to the next. */
+  async attachBridge(host: Host): Promise<void> {
+    if (!this.filter.hasBridgeFamily) throw new Error("this kernel lacks the nftables bridge family. See `lenj doctor`.");
+    await this.attach(host);
+    await run("ip", ["link", "set", this.#interface(host.name), "type", "bridge_slave", "isolated", "on"]);
+    if (this.config.kind !== undefined)
+      await run("nsenter", [`--net=/run/netns/${host.name}`, "nft", "-f", "-"], { input: formatPrivacyRules() });
+  }
+
+  /** Moves a link, which came into this namespace, to such a bridge. */
+  async plug(name: string, link: string): Promise<void> {
+    await run("ip", ["link", "set", link, "netns", name]);
+    await run("ip", ["-n", name, "-batch", "-"], { input: formatIsolatedPort(link).join("\n") });
   }
 
   /** Takes a link to a host on another machine, which came into this namespace, for that host's interface. */

@@ -77,3 +77,13 @@ function runSlirp(lab: Lab, pid: number, log: number): Promise<string> {
     child.once("exit", (code, signal) => resolve(failure ?? signal ?? `exit code ${code}`));
   });
 }
+
+/** For the namespace of the host's own programs, which may reach whatever the host does. S1 holds for it too. */
+export function startClientSlirp(pid: number): Promise<void> {
+  const args = [...slirpOptions(), "--configure", "--mtu=65520", "--exit-fd=3", "--ready-fd=4", String(pid), outsideDevice];
+  const child = spawn(slirpProgram(), args, { cwd: "/", stdio: ["ignore", "ignore", "ignore", "pipe", "pipe"], detached: true });
+  return new Promise((resolve, reject) => {
+    child.stdio[4]?.once("data", () => resolve());
+    child.once("error", reject).once("exit", (code) => reject(new Error(`slirp4netns exited with ${code}`)));
+  });
+}

@@ -1,0 +1,123 @@
+// The network that a user's kind clusters share, and on which programs of the host can be clients. Pure.
+//
+// S1. All clusters have the same subnet. Each has a block of addresses that no other running cluster has: those of its nodes, of its load
+//     balancers, and a public address for each other host. The rest of the subnet is private, and the same in all clusters.
+// S2. Nothing with a private sender leaves a cluster, not even ARP.
+// S3. Two clusters route each other's pods and Services only while each names the other.
+import { hostAddressAt, labRanges } from "@lenj/base";
+import type { PodRoutes } from "../backends/namespaces/network/drivers/pod-route-table.js";
+import { addressIPv6Of, addressPlan, groupNodeAddress, nodeAddress, ordinals } from "../topology/addresses.js";
+import type { KindCluster, LabConfig } from "../topology/config.js";
+import { overlaps, rangesOf } from "../topology/ranges.js";
+
+export type ClusterConfig = LabConfig & { readonly kind: KindCluster };
+
+type Placed = Pick<LabConfig, "kind">;
+
+const blocksMax = 32;
+/** The bridge of this name has the programs of the host behind it. */
+export const clientHost = "client";
+
+export const blockOf = ({ kind }: Placed): number => kind?.block ?? 0;
+
+/** The name of a cluster's lab, and of the host behind which other clusters reach it. */
+export const peerNameOf = ({ name }: KindCluster): string => `kind-${name}`;
+
+/** That of the last start if possible, and else one that no stopped cluster will want back. */
+export function chooseBlock(last: number | undefined, running: readonly number[], stopped: readonly number[]): number {
+  const free = Array.from({ length: blocksMax }, (_, block) => block).filter((block) => !running.includes(block));
+  const block = free.find((one) => one === last) ?? free.find((one) => !stopped.includes(one)) ?? free[0];
+  if (block === undefined) throw new Error(`Cannot run more than ${blocksMax} kind clusters at once. Delete one first.`);
+  return block;
+}
+
+const publicAt = (config: Placed, fourth: number): string => hostAddressAt(160 + blockOf(config), fourth);
+
+/** S1. The address by which other clusters know the bridge or a control plane host. */
+export const publicAddressOf = (address: string, config: Placed): string => publicAt(config, Number(address.split(".")[3]));
+
+export const clientAddresses = ordinals(250).map((n) => hostAddressAt(31, n));
+
+export const loadBalancerRangeOf = (config: Placed): string =>
+  config.kind === undefined ? labRanges.loadBalancers : `${hostAddressAt(64 + 2 * blockOf(config), 0)}/23`;
+
+export const nodeRangeOf = (config: Placed): string => `${nodeAddress(0, config)}/24`;
+
+/** S1. The control plane, nodes on other hosts, group nodes, Gateways and fake nodes. */
+export const privateRanges: readonly string[] = [
+  `${hostAddressAt(0, 0)}/25`,
+  `${hostAddressAt(2, 0)}/23`,
+  `${groupNodeAddress(0)}/24`,
+  addressPlan.gatewayRange,
+  labRanges.fakeNodes,
+  labRanges.fakeGroupNodes,
+];
+
+const isPrivate = (address: string): boolean => privateRanges.some((range) => overlaps(`${address}/32`, range));
+
+/** S2. For nft beside the bridge through which a cluster reaches another, or the clients. */
+export function formatPrivacyRules(): string {
+  const ipv6 = [0, 2, 3, 4].map((third) => `${addressIPv6Of(hostAddressAt(third, 0))}/112`);
+  return `table bridge lenj {
+  chain forward {
+    type filter hook forward priority -200;
+    arp saddr ip { ${privateRanges.join(", ")} } drop
+    ip saddr { ${privateRanges.join(", ")} } drop
+    ip6 saddr { ${ipv6.join(", ")} } drop
+  }
+}\n`;
+}
+
+const routedRangesOf = (config: LabConfig): string[] => [...rangesOf(config).pods, ...rangesOf(config).services];
+
+/** S3 */
+export const areConnected = (one: ClusterConfig, other: ClusterConfig): boolean =>
+  one.kind.connectedTo?.includes(other.kind.name) === true && other.kind.connectedTo?.includes(one.kind.name) === true;
+
+/** A cluster's nodes route by destination alone, so its own ranges and those of all its peers must differ. */
+export function findOverlap(clusters: readonly ClusterConfig[]): string | undefined {
+  const ranges = clusters.flatMap((config) => routedRangesOf(config).map((range) => ({ range, name: config.kind.name })));
+  for (const [position, one] of ranges.entries()) {
+    const other = ranges.slice(position + 1).find(({ range }) => overlaps(one.range, range));
+    if (other !== undefined) return `${one.range} of the cluster ${one.name} overlaps ${other.range} of the cluster ${other.name}`;
+  }
+  return undefined;
+}
+
+/** The routes by which a cluster's hosts reach a peer. Its first node forwards what no node can take directly. */
+export function planPeerRoutes(own: ClusterConfig, peer: ClusterConfig, podRoutes: PodRoutes): PodRoutes {
+  const viaFirstNode = (range: string): [string, string] => [range, nodeAddress(1, peer)];
+  const pods = [...podRoutes].map(([range, node]): [string, string] => (isPrivate(node) ? viaFirstNode(range) : [range, node]));
+  const connected = areConnected(own, peer) ? [...routedRangesOf(peer).map(viaFirstNode), ...pods] : [];
+  const routes = [viaFirstNode(loadBalancerRangeOf(peer)), ...connected];
+  return new Map(routes.filter(([range]) => own.hasIPv6 === true || !range.includes(":")));
+}
+
+/** What a fault on a pod takes for the peer. */
+export const peerRangesOf = (own: ClusterConfig, peer: ClusterConfig): string[] => [
+  nodeRangeOf(peer),
+  `${addressIPv6Of(nodeAddress(0, peer))}/112`,
+  `${publicAt(peer, 0)}/24`,
+  loadBalancerRangeOf(peer),
+  ...(findOverlap([own, peer]) === undefined ? routedRangesOf(peer) : []),
+];
+
+/**
+ * For nft on a node: pods keep their addresses on the way to a connected cluster's pods. The first translation of a connection is the
+ * only one, so this overrides the masquerading of any pod network.
+ */
+export function formatKeptSources(own: ClusterConfig, connected: readonly ClusterConfig[]): string {
+  const rules = connected.flatMap((peer) =>
+    rangesOf(own).pods.flatMap((from, position) => {
+      const [ip, to] = [position === 0 ? "ip" : "ip6", rangesOf(peer).pods[position]];
+      return to === undefined ? [] : `${ip} saddr ${from} ${ip} daddr ${to} snat ${ip} to ${ip} saddr`;
+    }),
+  );
+  const table = "inet lenj-clusters";
+  return [
+    `add table ${table}`,
+    `add chain ${table} postrouting { type nat hook postrouting priority 80; }`,
+    `flush chain ${table} postrouting`,
+    ...rules.map((rule) => `add rule ${table} postrouting ${rule}`),
+  ].join("\n");
+}
