@@ -38,6 +38,8 @@ x-node: &node
       --listen=unix:///run/lenj/runtime.sock
       --state=/run/lenj/runtime
       --registry-mirror=http://10.200.0.1:5000
+      --node-cni-conf-dir=/etc/cni/net.d
+      --built-in-network=lenj
       --health-port=10351
       --root=/var/lib/lenj/runtime
     KUBELET_COMMAND: |-

@@ -92,6 +92,18 @@ codes:
     example: cluster DNS is stopped, because coredns has no pod on a node
     meaning: In a lab with system pods, a DNS server runs only while its pod exists. This is a warning.
     remedy: Run `kubectl scale -n kube-system deployment/coredns --replicas=2`.
+  pod-network-missing:
+    example: "node-1 is not Ready: Network plugin returns error: cni plugin not initialized: install a CNI plugin, because this lab has no pod network of its own"
+    meaning: >-
+      In a lab with `--no-pod-network`, or a kind cluster with `disableDefaultCNI`, the node has no usable configuration in `/etc/cni/net.d`, or lacks a plugin
+      that it names. Only pods with `hostNetwork` start there. This is a warning.
+    remedy: Install a [CNI plugin](network-settings.md#cni-plugins). If you have, look at its pod on that node.
+  two-pod-networks:
+    example: on node-1, pods do not use /etc/cni/net.d/10-mine.conflist, because /etc/cni/net.d/10-lenj.conflist comes first
+    meaning: >-
+      A CNI plugin was installed on a node that has the built-in network. Either pods do not use it, or they use it beside Lenj's routes and NetworkPolicies, so
+      a test may pass without the plugin. The Node has the condition `SinglePodNetwork=False`, and new pods get a `TwoPodNetworks` event. This is a warning, but experiments refuse the lab.
+    remedy: Create the lab with `--no-pod-network`, or the kind cluster with `disableDefaultCNI`. Otherwise, remove the plugin's file from the node.
   proxy-pod-missing:
     example: "node-1/proxy is stopped: the DaemonSet kube-system/kube-proxy has no pod on its node"
     meaning: In a lab with system pods, a proxy runs only while its pod exists. This is a warning.

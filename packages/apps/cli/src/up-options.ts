@@ -217,13 +217,15 @@ export function planConfig(flags: UpFlags, last: LabConfig | undefined, host: Up
   const logins = flags.registryLogin ?? last?.registryLogins ?? [];
   const egress = planEgress(flags.egress, last, backend ?? "namespaces", host);
   const release = host.upstream && releaseOfUpstream(host.upstream, flags.kubernetesVersion);
+  // A CNI plugin's NetworkPolicies can select cluster DNS only through its pods.
+  const needsDNSPods = flags.podNetwork === false && host.upstream === undefined && (backend ?? "namespaces") === "namespaces";
   const config = withoutUndefined<PlannedConfig>({
     backend: backend === "process" ? backend : undefined,
     runsOnlyExamples: flags.runsOnlyExamples ?? (flags.backend === undefined ? last?.runsOnlyExamples : undefined),
     containers: backend === "compose" || undefined,
     kubernetesVersion: unless(kubernetesRelease, release ?? flags.kubernetesVersion ?? last?.kubernetesVersion),
     upstream: host.upstream,
-    hasSystemPods: (flags.systemPods ?? last?.hasSystemPods) || undefined,
+    hasSystemPods: (flags.systemPods ?? (last === undefined ? needsDNSPods : last.hasSystemPods)) || undefined,
     kind: last?.kind ?? flags.kind,
     isolateNodes:
       (flags.isolateNodes ?? (last === undefined ? (backend ?? "namespaces") === "namespaces" : last.isolateNodes)) || undefined,

@@ -132,6 +132,7 @@ const memberConfig = (id: string, member: Member): LabConfig => ({
   containerRuntime: "embedded",
   member,
   ...defined({ hasIPv6: member.link.hasIPv6, clock: member.link.clock }),
+  ...defined({ lacksPodNetwork: member.link.lacksPodNetwork, lacksServiceProxy: member.link.lacksServiceProxy }),
 });
 
 async function start(lab: Lab, say: Progress): Promise<void> {

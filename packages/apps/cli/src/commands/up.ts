@@ -146,7 +146,10 @@ export function addUp(program: Command, context: ProgramContext): void {
       parseSubnet,
     )
     .option("--pod-network", "give pods addresses, routes and NetworkPolicies (default)")
-    .option("--no-pod-network", "leave that to a CNI plugin that you install; nodes are NotReady until then; fixed at creation")
+    .option(
+      "--no-pod-network",
+      "leave that to a CNI plugin that you install; nodes are NotReady until then; turns on --system-pods; fixed at creation",
+    )
     .option("--service-proxy", "run a proxy for Services on each node (default)")
     .option("--no-service-proxy", "leave Services to a proxy that you install; fixed at creation")
     .option(

@@ -27,6 +27,11 @@ kubeadmConfigPatches: ["{ kind: ClusterConfiguration, networking: { serviceSubne
   expect(refused).toEqual([]);
 });
 
+it.each(["kind: InitConfiguration, skipPhases: [preflight, addon/kube-proxy]", "kind: ClusterConfiguration, proxy: { disabled: true }"])(
+  "has no Service proxy with %s",
+  (patch) => expect(convert(`kubeadmConfigPatches: ["{ ${patch} }"]`)).toMatchObject({ flags: { serviceProxy: false }, refused: [] }),
+);
+
 it("numbers nodes by role, in the order of the file", () => {
   const { flags, refused } = convert(`
 name: a
@@ -147,7 +152,7 @@ it.each([
   ["networking: { ipFamily: ipv6 }", "IPv6-only"],
   ["networking: { kubeProxyMode: ipvs }", "networking.kubeProxyMode"],
   ["networking: { dnsSearch: [] }", "networking.dnsSearch"],
-  [patched("kind: InitConfiguration, skipPhases: [preflight, addon/kube-proxy]"), "skipPhases[1]"],
+  [patched("kind: InitConfiguration, skipPhases: [preflight, addon/coredns]"), "skipPhases[1]"],
   [patched("kind: ClusterConfiguration, networking: { dnsDomain: corp.test }"), "networking.dnsDomain"],
   [patched("kind: ClusterConfiguration, apiServer: { extraArgs: [{ name: unknown, value: a }] }"), "extraArgs[0] (unknown)"],
   [patched("kind: ClusterConfiguration, apiServer: { extraVolumes: [{ hostPath: /a, mountPath: /etc/hosts }] }"), "mountPath"],

@@ -33,6 +33,7 @@ const ofNodes = settingsPattern(
   "skipPhases=preflight",
   "nodeRegistration.criSocket=(unix://)?(/var)?/run/containerd/containerd.sock",
 );
+const skipsProxy = settingsPattern("skipPhases=addon/kube-proxy");
 const ofCluster = settingsPattern(
   "networking.dnsDomain=cluster.local",
   "apiServer.(timeoutForControlPlane=.*|certSANs=(localhost|127.0.0.1))",
@@ -51,7 +52,11 @@ const implicitPaths = /^\/(etc\/(hosts|resolv\.conf|ssl|pki|ca-certificates)|usr
 
 /** By kind of patch. kubeadm reads everything but a JoinConfiguration on the first node only. */
 const converters: Readonly<Record<string, (patch: Mapping, scope: Scope) => void>> = {
-  InitConfiguration: convertRegistration,
+  InitConfiguration: (patch, scope) => {
+    if ([patch["skipPhases"]].flat().includes("addon/kube-proxy") && scope.lab.set("service-proxy", false))
+      consumeMatching(patch, skipsProxy);
+    convertRegistration(patch, scope);
+  },
   JoinConfiguration: convertRegistration,
   ClusterConfiguration: convertControlPlane,
   KubeletConfiguration: (patch, { lab, onHost }) => {
@@ -234,5 +239,11 @@ function convertControlPlane(patch: Mapping, scope: Scope): void {
   settings?.certSANs.push(...names.filter(isScalar));
   consume(settings !== undefined && names.every(isScalar), apiserver, "certSANs");
   convertSubnets(mappingOf(patch["networking"]), lab);
+  const proxy = mappingOf(patch["proxy"]);
+  consume(
+    meaningOf(proxy["disabled"]) === false || (meaningOf(proxy["disabled"]) === true && lab.set("service-proxy", false)),
+    proxy,
+    "disabled",
+  );
   consumeMatching(patch, ofCluster);
 }

@@ -34,7 +34,7 @@ export interface NodeStatus {
 
 /** One observation that readiness depends on. */
 export interface Condition {
-  /** "APIServer", "Scheduler", "Controllers", "ServiceAccount", "Node", "Proxy", "DNS", "DNSService", "SystemPods", "Egress" or "Started". */
+  /** "APIServer", "Scheduler", "Controllers", "ServiceAccount", "Node", "PodNetwork", "Proxy", "DNS", "DNSService", "SystemPods", "Egress" or "Started". */
   readonly type: string;
   /** Of the problem that the lab has if it is not met. */
   readonly code: ProblemCode;

@@ -42,6 +42,12 @@ export const adviceByCode = {
     needsUser: true,
     isWarning: true,
   },
+  "pod-network-missing": {
+    remedy: () => "install a CNI plugin, because this lab has no pod network of its own",
+    needsUser: true,
+    isWarning: true,
+  },
+  "two-pod-networks": { needsUser: true, isWarning: true },
   "proxy-pod-missing": { isWarning: true },
   "egress-failing": { isWarning: true },
   "cleanup-failing": { isWarning: true },

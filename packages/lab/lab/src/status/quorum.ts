@@ -1,5 +1,5 @@
 // Which processes and nodes a lab cannot do without. Pure.
-import type { LabStatus, NodeStatus } from "../api/control.js";
+import type { Condition, LabStatus, NodeStatus } from "../api/control.js";
 
 /** How many replicas of each component must work. Other kinds of processes are add-ons. A node includes its kubelet, runtime and proxy. */
 const quorums: Readonly<Record<string, "one" | "majority" | "all in service">> = {
@@ -47,6 +47,8 @@ function isInService({ name, power }: NodeStatus, { processes, cuts, links, cond
     links.some(({ host }) => host === name) ||
     faults.some(({ fault }) => parts.includes(fault.target)) ||
     processes.some((process) => parts.includes(process.name) && (process.state === "held" || process.state === "paused"));
-  // A remote node has no conditions here.
-  return !isTakenOut && (conditions?.some(({ subject, isOptional }) => subject === name && !isOptional) ?? true);
+  // A remote node has no conditions here. One that awaits its CNI plugin is needed to run that.
+  const isNeeded = ({ subject, isOptional, code }: Condition): boolean =>
+    subject === name && (!isOptional || code === "pod-network-missing");
+  return !isTakenOut && (conditions?.some(isNeeded) ?? true);
 }

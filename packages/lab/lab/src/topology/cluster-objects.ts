@@ -3,7 +3,8 @@
 
 import { type GroupVersionResource, type KubeObject, resources } from "@lenj/client";
 import type { discoveryv1 } from "@lenj/proto/k8s";
-import { dnsAddress } from "./addresses.js";
+import { addressPlan, dnsAddress } from "./addresses.js";
+import type { LabConfig } from "./config.js";
 import { type RangeConfig, rangesOf } from "./ranges.js";
 
 const labels = { "k8s-app": "kube-dns", "kubernetes.io/cluster-service": "true", "kubernetes.io/name": "CoreDNS" };
@@ -32,6 +33,21 @@ function storageClass(): KubeObject {
     { name: "standard", annotations: { "storageclass.kubernetes.io/is-default-class": "true" } },
     { provisioner: "lenj.dev/folder", reclaimPolicy: "Delete", volumeBindingMode: "Immediate", allowVolumeExpansion: true },
   );
+}
+
+/** Calico, for one, reads the pod subnet here, and otherwise chooses its own. */
+export function kubeadmObjects(config: LabConfig): ReturnType<typeof clusterObjects> {
+  const { pods, services } = rangesOf(config);
+  const ClusterConfiguration = `apiVersion: kubeadm.k8s.io/v1beta4
+clusterName: ${config.kind?.name ?? "lenj"}
+kind: ClusterConfiguration
+networking:
+  dnsDomain: ${addressPlan.clusterDomain}
+  podSubnet: ${pods.join()}
+  serviceSubnet: ${services.join()}
+`;
+  const configMap = object("v1", "ConfigMap", { name: "kubeadm-config", namespace }, { data: { ClusterConfiguration } });
+  return [{ resource: resources.configMaps, object: configMap }];
 }
 
 /** Only Lenj's kubelet acts on these parameters. Upstream's would silently mount a plain directory. */

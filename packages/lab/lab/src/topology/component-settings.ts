@@ -76,7 +76,7 @@ const upstreamFlags: Readonly<Partial<Record<ProcessKind, UpstreamFlags>>> = {
     ],
   },
   proxy: {
-    without: ["dns-addresses", "ingress-addresses"],
+    without: ["dns-addresses", "ingress-addresses", "pod-network"],
     added: () => ["--proxy-mode=nftables", "--conntrack-max-per-core=0"],
   },
 };
@@ -114,6 +114,8 @@ function gatesOf(kind: ProcessKind, config: Settings): string[] {
 export function withComponentSettings(processes: readonly ProcessSpec[], config: LabConfig, paths: LabPaths): ProcessSpec[] {
   const [components, hasUpstreamControllers] = [effectiveComponents(config), runsUpstream(config, "controller-manager")];
   return processes.flatMap((spec) => {
+    // The settings are meant for the proxy of Services, which the lab does not have.
+    if (spec.kind === "proxy" && config.lacksServiceProxy) return [spec];
     const { args = [], binary, omittedFlags = [] } = mergeSettings(components[spec.kind], components[spec.name]);
     // A kubelet that has a serving certificate requests none. In kind, the user then approves the request.
     const requestsCertificate = config.kind !== undefined && args.includes("--rotate-server-certificates=true");
@@ -127,7 +129,7 @@ export function withComponentSettings(processes: readonly ProcessSpec[], config:
     const gates = gatesOf(spec.kind, config);
     return [
       { ...spec, program: binary, args: [...gates, ...overrideArgs(base, args)] },
-      ...(spec.kind === "proxy" ? [routesProcess(spec)] : []),
+      ...(spec.kind === "proxy" ? routesProcessesOf(spec, config) : []),
     ];
   });
 }
@@ -136,9 +138,10 @@ export function mergeSettings(base: ComponentSettings = {}, added: ComponentSett
   return { ...base, ...added, args: overrideArgs(base.args ?? [], added.args ?? []) };
 }
 
-/** kube-proxy creates no routes to the pods of other nodes. */
-function routesProcess(proxy: ProcessSpec): ProcessSpec {
+/** Beside another proxy of Services, which creates no routes to the pods of other nodes and needs the usual ports. */
+export function routesProcessesOf(proxy: ProcessSpec, config: LabConfig): ProcessSpec[] {
+  if (config.lacksPodNetwork) return [];
   const health = "127.0.0.1:10356";
   const args = ["--proxy-mode=routes", "--healthz-bind-address=0.0.0.0:10356", "--metrics-bind-address=127.0.0.1:10349"];
-  return { ...proxy, name: `${proxy.host}/routes`, health, args: overrideArgs(proxy.args, args) };
+  return [{ ...proxy, name: `${proxy.host}/routes`, health, args: overrideArgs(proxy.args, args) }];
 }

@@ -188,6 +188,8 @@ export interface RemoteLink {
   /** As `podSubnet` and `serviceSubnet` of the lab. */
   readonly podCIDR: string;
   readonly serviceCIDR?: string;
+  readonly lacksPodNetwork?: true;
+  readonly lacksServiceProxy?: true;
   readonly hasIPv6?: true;
   readonly clock?: ClockSpeed;
 }

@@ -2,6 +2,7 @@
 import { labRanges } from "@lenj/base";
 import { keptMemory, type NodeGroup } from "@lenj/node-autoscaler/groups";
 import { addressIPv6Of, addressPlan, dnsAddress, dnsAddressCount, ingressAddressesOf, nodeAddress, ordinals } from "./addresses.js";
+import { routesProcessesOf } from "./component-settings.js";
 import { type LabConfig, type LabPaths, resolvConfOf } from "./config.js";
 import { kubeletArgsOf, realGroupsOf } from "./group-nodes.js";
 import { reachesHost } from "./host-access.js";
@@ -50,6 +51,11 @@ export const nodeGraceSeconds = 16;
 
 export const containerdSocket = "unix:///run/containerd/containerd.sock";
 
+export const nodeCNIDirectory = "/etc/cni/net.d";
+
+/** Its file among a node's CNI configurations has this name, which decides the plugins that come before it. Empty: there is none. */
+export const builtInNetworkOf = ({ lacksPodNetwork, kind }: LabConfig): string => (lacksPodNetwork ? "" : kind ? "kindnet" : "lenj");
+
 const manifestsPath = "/etc/kubernetes/manifests";
 
 export function nodeProcesses({ name, address, group }: LabNode, config: LabConfig, paths: LabPaths): ProcessSpec[] {
@@ -72,6 +78,8 @@ export function nodeProcesses({ name, address, group }: LabNode, config: LabConf
         : []),
       `--shared-image-root=${paths.hosts}/images`,
       `--cni-conf-dir=${paths.state}/cni`,
+      `--node-cni-conf-dir=${nodeCNIDirectory}`,
+      `--built-in-network=${builtInNetworkOf(config)}`,
       "--health-port=10351",
     ],
   };
@@ -120,6 +128,7 @@ export function nodeProcesses({ name, address, group }: LabNode, config: LabConf
       `--dns-addresses=${ordinals(dnsAddressCount).map(dnsAddress).join()}`,
       `--ingress-addresses=${[...ingressAddressesOf(config), addressPlan.gatewayRange].join()}`,
       "--healthz-bind-address=0.0.0.0:10256",
+      ...(config.lacksPodNetwork ? ["--pod-network=false"] : []),
     ],
   };
   const containerd: ProcessSpec = {
@@ -130,7 +139,11 @@ export function nodeProcesses({ name, address, group }: LabNode, config: LabConf
     program: "containerd",
     args: [`--config=${folder}/containerd.toml`],
   };
-  return [config.containerRuntime === "embedded" ? embedded : containerd, kubelet, proxy];
+  return [
+    config.containerRuntime === "embedded" ? embedded : containerd,
+    kubelet,
+    ...(config.lacksServiceProxy ? routesProcessesOf(proxy, config) : [proxy]),
+  ];
 }
 
 /** Each real node has a /24 of the pod network and an address in one /24 of the hosts' network. */

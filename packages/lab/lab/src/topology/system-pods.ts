@@ -73,9 +73,9 @@ export function systemPodObjects(config: LabConfig): ReturnType<typeof clusterOb
     { resource: resources.roleBindings, object: rbac("RoleBinding", binding) },
     { resource: resources.configMaps, object: core("ConfigMap", "coredns", { data: { Corefile: corefile } }) },
     { resource: resources.serviceAccounts, object: core("ServiceAccount", "coredns") },
-    { resource: resources.serviceAccounts, object: core("ServiceAccount", "kube-proxy") },
+    ...(config.lacksServiceProxy ? [] : [{ resource: resources.serviceAccounts, object: core("ServiceAccount", "kube-proxy") }]),
     { resource: resources.deployments, object: dnsWorkload(config) },
-    { resource: resources.daemonSets, object: proxyWorkload() },
+    ...(config.lacksServiceProxy ? [] : [{ resource: resources.daemonSets, object: proxyWorkload() }]),
   ];
 }
 

@@ -17,6 +17,17 @@ const config: LabConfig = {
 const find = (name: string, changed: Partial<LabConfig> = {}): ProcessSpec =>
   planTopology({ ...config, ...changed }, paths).processes.find((process) => process.name === name) as ProcessSpec;
 
+it.each<[Partial<LabConfig>, string[]]>([
+  [{ lacksPodNetwork: true }, ["node-1/proxy --pod-network=false"]],
+  [{ lacksServiceProxy: true }, ["node-1/routes --proxy-mode=routes"]],
+  [{ lacksPodNetwork: true, lacksServiceProxy: true }, []],
+  [{ lacksPodNetwork: true, components: { proxy: { binary: "/kube-proxy" } } }, ["node-1/proxy --proxy-mode=nftables"]],
+  [{ lacksServiceProxy: true, components: { proxy: { binary: "/kube-proxy" } } }, ["node-1/routes --proxy-mode=routes"]],
+])("runs only what the user does not bring: %j", (changed, expected) => {
+  const proxies = planTopology({ ...config, nodes: 1, ...changed }, paths).processes.filter(({ kind }) => kind === "proxy");
+  expect(proxies.map(({ name, args }) => `${name} ${args.filter((arg) => /^--(pod-network|proxy-mode)=/.test(arg))}`)).toEqual(expected);
+});
+
 describe("the plan of a lab", () => {
   // Logs of pods go to /var/log, which each node has for itself, as it has /var/lib/kubelet (capsule-init.sh).
   it("keeps everything that a node writes in the lab's folder, or in a /run of the node's own", () => {
@@ -25,7 +36,7 @@ describe("the plan of a lab", () => {
       .filter((arg) => /^--(root|state|[a-z-]*dir|[a-z-]*root)=/.test(arg))
       .map((arg) => arg.split("=")[1]);
     expect(folders.length).toBeGreaterThanOrEqual(4);
-    expect(folders.filter((folder) => !/^\/(lab|run)\/|^\/var\/lib\/kubelet$/.test(folder ?? ""))).toEqual([]);
+    expect(folders.filter((folder) => !/^\/(lab|run)\/|^\/(var\/lib\/kubelet|etc\/cni\/net\.d)$/.test(folder ?? ""))).toEqual([]);
   });
 
   it("has pods leave a dead node after the time that was asked for, and else says nothing of it", () => {

@@ -137,6 +137,7 @@ export class RemoteHostController {
       apiserver: clusterAddress(config),
       podCIDR: config.podSubnet ?? rangesOf(config).pods[0],
       ...defined({ serviceCIDR: config.serviceSubnet, hasIPv6: config.hasIPv6, clock: config.clock }),
+      ...defined({ lacksPodNetwork: config.lacksPodNetwork, lacksServiceProxy: config.lacksServiceProxy }),
     };
     const text = JSON.stringify(link);
     if (metadata?.annotations?.[linkAnnotation] === text) return;

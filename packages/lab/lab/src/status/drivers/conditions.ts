@@ -11,6 +11,7 @@ import type { AdminCredentials } from "../../state/drivers/admin-credentials.js"
 import { addressPlan, apiserverPorts } from "../../topology/addresses.js";
 import { type Component, flagValue, healthEndpointOf, isControllerEnabled, isSinceStart, readinessPath } from "../component-flags.js";
 import { lastError } from "../log-errors.js";
+import { findMissingPlugin, findSecondNetwork } from "../pod-network.js";
 import { hostOf } from "../quorum.js";
 import { findReturningPods } from "../returning-pods.js";
 import { type Connect, probeDNS, probeHealth } from "./probes.js";
@@ -23,6 +24,8 @@ export interface LabView {
   readonly nodes: Promise<readonly corev1.Node[] | undefined>;
   /** Nodes that the lab does not need in order to be ready. */
   readonly optionalNodes?: readonly string[];
+  /** Its nodes are not expected to be Ready before the user has installed a CNI plugin. */
+  readonly lacksPodNetwork?: boolean;
   readonly connect: Connect;
   /** For API servers that refuse anonymous requests. */
   readonly readCredentials?: () => AdminCredentials;
@@ -39,7 +42,7 @@ export interface LabView {
 interface Observation extends Pick<Condition, "type" | "code" | "subject" | "isOptional"> {
   /** Why the condition is not met. */
   readonly failure: string | false;
-  /** The component whose log may explain the failure. Default: the subject. */
+  /** The component whose log may explain the failure. Default: the subject. Empty: none. */
   readonly culprit?: string | undefined;
 }
 
@@ -76,7 +79,14 @@ export class ConditionObserver {
       Promise.all(view.awaitsPods ? kubelets.map((kubelet) => this.#observePods(kubelet)) : []),
     ]);
     if (nodes === undefined) return [];
-    const observations = [health, account, kubelets.map((kubelet) => this.#observeNode(view, kubelet, nodes, manager)), pods, dns].flat();
+    const observations = [
+      health,
+      account,
+      kubelets.map((kubelet) => this.#observeNode(view, kubelet, nodes, manager)),
+      observeSecondNetworks(kubelets, nodes),
+      pods,
+      dns,
+    ].flat();
     return Promise.all(observations.map((observation) => conditionOf(observation, view)));
   }
 
@@ -121,6 +131,8 @@ export class ConditionObserver {
     const run = String(kubelet.startedAtMs);
     if (isSinceStart(kubelet, ready?.lastHeartbeatTime)) this.#seen.set(kubelet.name, run);
     if (this.#seen.get(kubelet.name) !== run) return observation("its kubelet has not reported since it started");
+    const missing = view.lacksPodNetwork && findMissingPlugin(ready);
+    if (missing) return { ...observation(missing), code: "pod-network-missing", isOptional: true, culprit: "" };
     if (ready?.status !== "True") return observation(ready?.message ?? "its kubelet gives no reason");
     // The scheduler goes by these taints, which only that controller removes.
     const taint = node.spec?.taints?.find(({ key = "" }) => readinessTaints.includes(key));
@@ -175,6 +187,16 @@ export class ConditionObserver {
     return slices?.items.some(({ endpoints }) => endpoints?.some(({ conditions }) => conditions?.ready !== false)) === true;
   }
 }
+
+const observeSecondNetworks = (kubelets: readonly Component[], nodes: readonly corev1.Node[]): Observation[] =>
+  kubelets.flatMap(({ name }): Observation[] => {
+    const node = nodes.find(({ metadata }) => metadata?.name === hostOf(name));
+    const found = node && findSecondNetwork(node);
+    const subject = `${hostOf(name)}/runtime`;
+    return found
+      ? [{ type: "PodNetwork", code: "two-pod-networks", subject, failure: `on ${hostOf(name)}, ${found}`, isOptional: true, culprit: "" }]
+      : [];
+  });
 
 async function conditionOf({ failure, culprit, ...base }: Observation, { components, readLog }: LabView): Promise<Condition> {
   if (failure === false) return { ...base, isMet: true, message: "" };

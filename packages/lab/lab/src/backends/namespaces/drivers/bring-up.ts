@@ -12,7 +12,7 @@ import { readPage } from "../../../status/drivers/read-page.js";
 import { subjectOf } from "../../../status/problems.js";
 import { findRequired } from "../../../status/quorum.js";
 import { chaosMeshAddress, chaosMeshPorts, dnsReplicasOf, ordinals } from "../../../topology/addresses.js";
-import { clusterObjects, upstreamKubeletObjects } from "../../../topology/cluster-objects.js";
+import { clusterObjects, kubeadmObjects, upstreamKubeletObjects } from "../../../topology/cluster-objects.js";
 import type { LabConfig } from "../../../topology/config.js";
 import { ingressObjects } from "../../../topology/ingress-objects.js";
 import { asInKind } from "../../../topology/kind-cluster.js";
@@ -81,17 +81,21 @@ export async function bringUp(options: BringUpOptions): Promise<void> {
   progress.step("scheduler and controller-manager: working");
   const nodesHold = (): Promise<Condition[] | undefined> =>
     holdsFor(options, (name) => isKubelet(name) || name.startsWith("controller-manager"));
-  const ready = (await until(options, nodesHold, pollMsMin + pollMsPerNode * nodesOf(config).length))
-    .filter(({ type, isMet }) => type === "Node" && isMet)
-    .map(({ subject }) => subject);
+  const ofNodes = await until(options, nodesHold, pollMsMin + pollMsPerNode * nodesOf(config).length);
+  const ready = ofNodes.filter(({ type, isMet }) => type === "Node" && isMet).map(subjectOf);
+  const waiting = ofNodes.filter(({ code }) => code === "pod-network-missing").map(subjectOf);
   const fakes = await untilFakeNodesReady(options);
   await until(options, () => succeeds(options, "label the nodes", () => markNodes(client, config, options.signal)));
   await until(options, () => succeeds(options, "route the pod networks", () => routePodNetworks(options)));
-  progress.step(`nodes: ${ready.join(", ")}${fakes === 0 ? "" : ` and ${plural(fakes, "fake node")}`} Ready`);
+  const named = [ready.join(", "), fakes === 0 ? "" : plural(fakes, "fake node")].filter((part) => part !== "");
+  if (named.length > 0) progress.step(`nodes: ${named.join(" and ")} Ready`);
+  if (waiting.length > 0) progress.step(`nodes: ${waiting.join(", ")} NotReady until you install a CNI plugin`);
   if (hasServices) {
     const conditions = await until(options, () => holdsFor(options, () => true));
     const hasDNS = conditions.some(({ type, isMet }) => type === "DNS" && isMet);
-    progress.step(`Services: proxies synced${hasDNS ? ", DNS responds" : ""}`);
+    progress.step(
+      `Services: ${config.lacksServiceProxy ? "left to the proxy that you install" : "proxies synced"}${hasDNS ? ", DNS responds" : ""}`,
+    );
   }
   await until(options, () => storesSettle(options));
   if (config.hasChaosMesh) progress.step(`chaos-mesh: ${await until(options, () => chaosMeshState(options))}`);
@@ -150,7 +154,11 @@ async function succeeds({ progress }: BringUpOptions, what: string, call: () => 
 
 async function ensureClusterObjects(options: BringUpOptions): Promise<void> {
   const { client, config, signal } = options;
-  const optional = [...(config.hasSystemPods ? systemPodObjects(config) : []), ...(config.upstream ? upstreamKubeletObjects() : [])];
+  const optional = [
+    ...(config.hasSystemPods ? systemPodObjects(config) : []),
+    ...(config.upstream ? upstreamKubeletObjects() : []),
+    ...(config.kind || config.lacksPodNetwork ? kubeadmObjects(config) : []),
+  ];
   const writes = [...clusterObjects(config), ...ingressObjects(), ...optional].map(
     ({ resource, object }) =>
       () =>

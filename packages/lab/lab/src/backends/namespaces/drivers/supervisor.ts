@@ -202,7 +202,7 @@ export class Supervisor extends LabSupervisor {
     await prepareWritableLayers(directory);
     if (this.config.nodeDiskBytes !== undefined) await prepareNodeDisk(directory, this.config.nodeDiskBytes);
     if (this.config.containerRuntime === "containerd")
-      writeContainerdConfig(directory, `http://${addresses.address}:${addresses.registryPort}`);
+      writeContainerdConfig(directory, `http://${addresses.address}:${addresses.registryPort}`, this.config);
     const hasOwnKubelet = this.binaryOf(`${host.name}/kubelet`) === undefined;
     if (!hasOwnKubelet) writeKubeletDropIn(directory);
     const ordinal = controlPlaneNodesOf(this.config).findIndex(({ name }) => name === host.name) + 1;

@@ -20,6 +20,7 @@ import { nodesOf } from "../../../topology/nodes.js";
 import { rangesOf } from "../../../topology/ranges.js";
 import { observeEgress } from "../../namespaces/network/drivers/outside.js";
 import { probeDNSService } from "../../namespaces/network/drivers/service-probe.js";
+import { findIgnoredPlugins } from "../../namespaces/nodes/drivers/containerd.js";
 import type { LabSupervisor } from "./lab-supervisor.js";
 import type { Progress } from "./progress.js";
 
@@ -73,6 +74,10 @@ export class StatusObserver {
       ...unmet("Started", "start-unfinished", progress.waitingFor),
       ...unmet("Egress", "egress-failing", observeEgress(supervisor.config, "self")),
       ...unmet("SystemPods", "dns-pod-missing", hasNoDNS && "cluster DNS is stopped, because coredns has no pod on a node"),
+      ...nodesOf(supervisor.config).flatMap(({ name }) => {
+        const ignored = findIgnoredPlugins(`${supervisor.paths.hosts}/${name}`, supervisor.config);
+        return unmet("PodNetwork", "two-pod-networks", ignored && `on ${name}, ${ignored}`);
+      }),
       ...supervisor.specs
         .filter(({ name, kind }) => kind === "proxy" && !supervisor.isWanted(name))
         .flatMap(({ name }) =>
@@ -90,6 +95,7 @@ export class StatusObserver {
       nodes,
       // Once the lab has started, the autoscaler adds and removes them.
       optionalNodes: progress.phase === "ready" ? groupNodes : [],
+      lacksPodNetwork: supervisor.config.lacksPodNetwork === true,
       // A status does not wait for what is known to time out.
       connect: (to, signal) => (supervisor.isIsolated(to.address) ? Promise.reject(new Error("partitioned")) : connectDirectly(to, signal)),
       readCredentials: () => readAdminCredentials(supervisor.paths),

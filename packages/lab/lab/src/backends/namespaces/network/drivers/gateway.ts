@@ -29,12 +29,13 @@ export class Gateway {
   }
 
   /** Flags of its proxy. It acts for the first node's: what a proxy may read is the same for all. */
-  static argsOf(paths: Pick<LabPaths, "kubeconfigs">, config: RangeConfig & Pick<LabConfig, "kind"> = {}): string[] {
+  static argsOf(paths: Pick<LabPaths, "kubeconfigs">, config: RangeConfig & Pick<LabConfig, "kind" | "lacksPodNetwork"> = {}): string[] {
     return [
       `--kubeconfig=${paths.kubeconfigs}/${nodeName(1, config)}-proxy`,
       "--hostname-override=gateway",
       `--cluster-cidr=${rangesOf(config).pods.join()}`,
       `--healthz-bind-address=127.0.0.1:${proxyHealthPort}`,
+      ...(config.lacksPodNetwork ? ["--pod-network=false"] : []),
     ];
   }
 
