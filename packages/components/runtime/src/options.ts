@@ -13,7 +13,7 @@ export const runtimeFlags = {
     "Registries that are contacted when the mirrors fail, as host[:port] or CIDR, besides those on loopback; if empty, all are",
   ),
   "registry-certs": stringFlag(
-    "Directory of registries' CA certificates (<host[:port]>/*.crt) and client certificates (*.cert with *.key)",
+    "Directory of registries' CA certificates (<host[:port]>/*.crt), client certificates (*.cert with *.key) and mirrors (hosts.toml)",
     "/etc/containerd/certs.d",
   ),
   "insecure-registry": listFlag("Registries that may use plain HTTP or an unverified certificate, as host[:port] or CIDR"),

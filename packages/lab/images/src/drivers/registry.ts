@@ -2,6 +2,7 @@
 //
 // Runtimes use it as a mirror of every registry: the query parameter `ns` says which one they mean, and basic authentication
 // carries a pod's credentials for that registry. Kubelets ask /preloaded?image=NAME which images count as present on their node.
+// With the parameter `loaded`, a manifest is served only if it is one of those: the node has other hosts for the rest.
 
 import { once } from "node:events";
 import { existsSync } from "node:fs";
@@ -53,8 +54,14 @@ async function respond(store: ImageStore, request: IncomingMessage, response: Se
     isSha256(reference)
       ? store.hasBlob(reference) && !existsSync(pushed.blobPath(reference))
       : store.names()[`${host}/${repository}:${reference}`] !== undefined && pushed.findManifest(repository, reference) === undefined;
+  const isPresent = (): boolean =>
+    isSha256(reference)
+      ? store.manifestsOf(reference) !== undefined
+      : findPreloaded(store, `${host}/${repository}:${reference}`) !== undefined;
   if (request.method !== "GET" && request.method !== "HEAD")
     sendError(response, 405, "UNSUPPORTED", "This mirror is read-only. Push to the registry that `lenj up` prints.");
+  else if (url.searchParams.has("loaded") && kind === "manifests" && !isPresent())
+    sendError(response, 404, "MANIFEST_UNKNOWN", "the image was not loaded");
   else if (pushed.wasPushedTo(host, repository) && !isOnlyLoaded()) await route(pushed, request, response);
   else if (url.pathname === "/v2/" || url.pathname === "/v2")
     response.writeHead(200, { "docker-distribution-api-version": "registry/2.0" }).end();

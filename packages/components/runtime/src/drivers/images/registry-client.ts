@@ -12,6 +12,7 @@ import { isRuntimeError, RuntimeError } from "../../core/errors.js";
 import { type Descriptor, isSha256, type ResolvedImage, searchImage } from "../../core/image-manifest.js";
 import type { ImageReference } from "../../core/image-reference.js";
 import { planRetry, RegistryError } from "../../core/registry-responses.js";
+import { type HostsFile, readHostsFile } from "./hosts-file.js";
 import { readRegistryCertificates } from "./registry-certificates.js";
 import { isListed, isLoopback } from "./registry-connections.js";
 import {
@@ -71,6 +72,14 @@ export function hostsFor(registry: string, mirrors: readonly string[], hasCertif
   ];
 }
 
+/** A mirror that pulls on the node's behalf stands for the registry itself, except for one on the node's own loopback. */
+function applyHostsFile(registry: string, { mirrors, server }: HostsFile, usual: readonly RegistryHost[]): RegistryHost[] {
+  const loaded = usual.flatMap(({ base, forwardsCredentials }) => (forwardsCredentials ? { base, isMirror: true, isForLoaded: true } : []));
+  const isLocal = isLoopback(new URL(`http://${registry}`));
+  const isOwn = server === undefined || [registry, serverOf(registry)].some((host) => server.base === `https://${host}/v2`);
+  return [...loaded, ...mirrors, ...(isOwn ? usual.filter(({ isMirror }) => !(isMirror && isLocal)) : [server])];
+}
+
 /** Like `resolveImage`, where reading a manifest takes a request. */
 export async function resolveRemoteImage(
   manifest: string,
@@ -114,9 +123,11 @@ export class RegistryClient {
       return isListed(registry, insecureRegistries) ? { ...host, isInsecure: true } : host;
     });
     const isDirect = directRegistries.length === 0 || isListed(registry, directRegistries) || isLoopback(new URL(`http://${registry}`));
+    const usual = hosts.filter(({ isMirror }) => isMirror || isDirect);
+    const file = readHostsFile(registry, certificatesDirectory);
     return new RegistryClient(
       reference,
-      hosts.filter(({ isMirror }) => isMirror || isDirect),
+      file === undefined ? usual : applyHostsFile(registry, file, usual),
       credentials,
       certificatesDirectory,
     );
@@ -136,7 +147,7 @@ export class RegistryClient {
 
   /** The first host is a mirror, so a download is cheap to repeat. */
   get isNear(): boolean {
-    return this.#sessions[0]?.host.isMirror === true;
+    return this.#sessions.find(({ host }) => !host.isForLoaded)?.host.isMirror === true;
   }
 
   /** Closes all connections, including those of unread bodies. */
@@ -248,11 +259,14 @@ export class RegistryClient {
     let failure: unknown = new RuntimeError("UNKNOWN", "no registry host is configured");
     let isVerdict = false;
     for (const session of this.#sessions) {
-      const { isMirror, forwardsCredentials = false } = session.host;
+      const { isMirror, forwardsCredentials = false, isForLoaded = false, configured } = session.host;
+      if (configured?.resolves === false && /^manifests\/[^:]+$/.test(path)) continue;
+      const query = isMirror || configured ? `?ns=${encodeURIComponent(registry)}${isForLoaded ? "&loaded" : ""}` : "";
       try {
-        return await session.send(`/v2/${repository}/${path}${isMirror ? `?ns=${encodeURIComponent(registry)}` : ""}`, options);
+        return await session.send(`${configured ? "" : "/v2"}/${repository}/${path}${query}`, options);
       } catch (error) {
         options.signal.throwIfAborted();
+        if (isForLoaded) continue;
         if (hasResponse(error)) {
           // A pull-through mirror has asked the registry, with retries. A lab's node usually cannot reach the registry itself.
           isVerdict = forwardsCredentials;

@@ -30,6 +30,10 @@ export interface RegistryHost {
   readonly isInsecure?: boolean;
   /** A mirror that pulls on the node's behalf. It receives the pull's username and password with every request. */
   readonly forwardsCredentials?: boolean;
+  /** Such a mirror is asked only for the images that were loaded into it. */
+  readonly isForLoaded?: boolean;
+  /** Of a host of a hosts.toml, whose `base` includes "/v2" or what replaces it. */
+  readonly configured?: { readonly resolves: boolean; readonly ca: string | undefined };
 }
 
 export interface RegistryRequest {
@@ -165,7 +169,7 @@ export class RegistrySession {
     if (known !== undefined) return known;
     const own = readRegistryCertificates(this.#host, this.certificatesDirectory);
     const other = url.host === this.#host ? undefined : readRegistryCertificates(url.host, this.certificatesDirectory);
-    const authorities = [own.ca, other?.ca].filter((ca) => ca !== undefined).join("\n");
+    const authorities = [own.ca, other?.ca, this.host.configured?.ca].filter((ca) => ca !== undefined).join("\n");
     const tls = { client: other?.client ?? own.client, isInsecure: this.host.isInsecure === true };
     const connections = new RegistryConnections(authorities || undefined, process.env, tls);
     this.#connections.set(url.host, connections);
