@@ -1,5 +1,5 @@
 name: Lenj in place of kind
-description: Creates a Lenj cluster that looks like kind's, and puts `kind` and `lenj` on the PATH. It takes the inputs of helm/kind-action.
+description: Creates a Lenj cluster that looks like kind's, and puts `kind`, `lenj` and a `docker` wrapper on the PATH. It takes the inputs of helm/kind-action.
 branding: { color: blue, icon: anchor }
 inputs:
   cluster_name:

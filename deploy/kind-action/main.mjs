@@ -41,13 +41,13 @@ function prepareRunner() {
   }
 }
 
-/** Returns the directory of both commands. @type {() => string} */
+/** Returns the directory of the commands. @type {() => string} */
 function install() {
   if (!existsSync(`${scripts}/../dist/programs/cli.js`)) mustRun([process.execPath, `${scripts}/setup.mjs`, "--to-run"]);
   const directory = mkdtempSync(`${process.env.RUNNER_TEMP}/lenj-`);
   symlinkSync(`${scripts}/lenj.mjs`, `${directory}/lenj`);
   process.env.PATH = `${directory}:${process.env.PATH}`;
-  mustRun([process.execPath, `${scripts}/lenj.mjs`, "kind", "install", directory]);
+  mustRun([process.execPath, `${scripts}/lenj.mjs`, "kind", "install", directory, "--docker"]);
   record("PATH", directory);
   const found = /Client Version: (v[\d.]+)/.exec(outputOf(["kubectl", "version", "--client"]))?.[1];
   if (found === undefined) annotate("warning", "The runner has no kubectl. Install one, or use `lenj kubectl`.");

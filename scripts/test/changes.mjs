@@ -18,7 +18,7 @@ export const subjects = {
   "components/ingress": /^(same-lab|traffic)/,
   "components/kubelet": /^(node-shell|pods|recovery|system-pods|volume)/,
   "components/proxy": /^(network|own-network|traffic)/,
-  "components/runtime": /^(images|own-network|pods|rootless)/,
+  "components/runtime": /^(images|kind-docker|own-network|pods|rootless)/,
   "components/scheduler": /^(leaders|workloads)/,
   "in-process/cluster": /^(docs|check-operator\.|experiments-in-process)/,
   "in-process/fake-nodes": /^(fake-nodes|process-backend)/,

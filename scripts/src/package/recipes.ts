@@ -26,6 +26,7 @@ export const recipes: readonly Recipe[] = [
     files: [
       ...["dist/programs", "dist/envtest", "dist/dashboard", "dist/report", "proto", "examples", "docs", "README.md", "CHANGELOG.md"],
       ...["ARCHITECTURE.md", "CONTRIBUTING.md", "SECURITY.md", "packages/store/store/README.md"],
+      "packages/apps/cli/src/docker/node-commands",
       "packages/lab/images/assets",
       "packages/lab/lab/src/backends/namespaces/nodes/drivers/node-init.sh",
       // Never deploy/state, which holds keys.

@@ -2,6 +2,7 @@
 import { messageOf } from "@lenj/base";
 import { allowConcurrentWaits } from "@lenj/base/listeners";
 import { createProgram } from "./commands/program.js";
+import { wrapperCommand } from "./docker/wrapper-script.js";
 
 // Exit quietly when the reader closes the pipe, as in `lenj events | head`. A command that must finish something adds a listener.
 process.stdout.on("error", (error: NodeJS.ErrnoException) => {
@@ -14,7 +15,9 @@ async function main(): Promise<void> {
   if (process.versions["pnp"] !== undefined)
     throw new Error("Yarn's Plug'n'Play is not supported. Run `yarn config set nodeLinker node-modules`, then `yarn install`.");
   allowConcurrentWaits();
-  await createProgram().parseAsync();
+  // Docker's arguments must arrive as they are.
+  if (process.argv[2] === wrapperCommand) process.exitCode = await (await import("./actions/docker.js")).docker(process.argv.slice(3));
+  else await createProgram().parseAsync();
 }
 
 main().catch((error: unknown) => {

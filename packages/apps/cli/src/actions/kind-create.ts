@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from "node:util";
 import { attempt, kubernetesRelease, messageOf } from "@lenj/base";
 import { type KindCluster, quoteIfNeeded } from "@lenj/lab";
 import { openMapping, removeNamespaces } from "@lenj/lab/backends";
-import { findLabToStop, type Lab, readUserText, stateOfKindCluster } from "@lenj/lab/drivers";
+import { changeKindNetwork, findLabToStop, type Lab, readUserText, stateOfKindCluster } from "@lenj/lab/drivers";
 import type { Command } from "commander";
 import { findUpstream } from "../drivers/find-upstream.js";
 import { hostSocketVariable, repeatOnHost } from "../drivers/host-commands.js";
@@ -77,10 +77,12 @@ async function startCluster({ flags }: ConvertedCluster, options: CreateOptions,
       ...own,
       mount: [...(given.mount ?? []), ...(own.mount ?? [])],
       components,
-      kind: await withEndpointPort(flags.kind),
+      kind: await withChosenPorts(flags.kind),
     };
     const systemPods = own.upstream === undefined;
     const lab = await startLab({ ...merged, backend: "namespaces", systemPods, state }, (text) => log(` • ${text}`));
+    const network = process.env["KIND_EXPERIMENTAL_DOCKER_NETWORK"] || "kind";
+    await changeKindNetwork((current) => ({ ...current, name: network }));
     const { ingress, registry } = lab.config.ports;
     log(` • Lenj's ingress proxy is at the ports ${ingress?.join(" and ")}, and its registry at localhost:${registry}`);
     await exportKubeconfig(name, lab, options.kubeconfig, false, log);
@@ -149,14 +151,17 @@ function checkNameIsFree(name: string, state: string): void {
   throw new Error(`node(s) already exist for a cluster with the name "${name}"`);
 }
 
-/** A kubeconfig needs a port that stays the same. */
-async function withEndpointPort(kind: KindCluster): Promise<KindCluster> {
-  const [mapping, others] = [kind.portMappings?.at(-1), kind.portMappings?.slice(0, -1) ?? []];
-  if (mapping === undefined || !kind.endpoint?.endsWith(":0")) return kind;
-  const socket = await openMapping(mapping);
-  const hostPort = (socket.address() as AddressInfo).port;
-  socket.close();
-  return { ...kind, endpoint: kind.endpoint.replace(/0$/, String(hostPort)), portMappings: [...others, { ...mapping, hostPort }] };
+/** A kubeconfig and `docker port` need ports that stay the same. The endpoint's mapping is the last. */
+async function withChosenPorts(kind: KindCluster): Promise<KindCluster> {
+  const given = kind.portMappings ?? [];
+  if (given.every(({ hostPort }) => hostPort !== 0)) return kind;
+  const sockets = await Promise.all(given.map((mapping) => (mapping.hostPort === 0 ? openMapping(mapping) : undefined)));
+  const portMappings = given.map((mapping, at) => ({
+    ...mapping,
+    hostPort: (sockets[at]?.address() as AddressInfo | undefined)?.port ?? mapping.hostPort,
+  }));
+  for (const socket of sockets) socket?.close();
+  return { ...kind, portMappings, ...(kind.endpoint && { endpoint: kind.endpoint.replace(/:0$/, `:${portMappings.at(-1)?.hostPort}`) }) };
 }
 
 /** Nothing is kept, so nothing has to stop in order. */

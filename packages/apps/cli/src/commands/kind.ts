@@ -11,6 +11,7 @@ const describeVersion = (): string =>
 
 interface Flags extends CreateOptions {
   readonly internal?: boolean;
+  readonly docker?: boolean;
   readonly all?: boolean;
   readonly allClusters?: boolean;
   readonly nodes?: readonly string[];
@@ -86,8 +87,8 @@ export function addKind(program: Command): void {
     kind,
     "install <directory>",
     "write an executable named kind that runs `lenj kind`; it overwrites no other file",
-    async (_, [path = ""]) => (await import("../actions/kind-install.js")).install(path),
-  );
+    async (flags, [path = ""]) => (await import("../actions/kind-install.js")).install(path, flags.docker === true),
+  ).option("--docker", "also write an executable named docker that serves the nodes and their network, and runs Docker for the rest");
 
   const up = program.commands.find((command) => command.name() === "up") as Command;
   add(kind.command("create").description("create a cluster"), "cluster", "create a cluster, and wait until it is ready", async (flags) =>

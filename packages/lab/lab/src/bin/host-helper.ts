@@ -9,6 +9,7 @@ import { serveHostRelays } from "../backends/namespaces/network/drivers/host-rel
 import { listenForServices } from "../backends/namespaces/network/drivers/service-listeners.js";
 import { keepSlirp } from "../backends/namespaces/network/drivers/slirp.js";
 import { serveBinds } from "../backends/namespaces/network/drivers/socket-binder.js";
+import { serveContainerRelays } from "../shared-network/drivers/container-relays.js";
 import { readLab } from "../state/drivers/lab-state.js";
 
 const [node = "", program = "", state = "", mode] = process.argv;
@@ -21,7 +22,9 @@ async function serve(): Promise<void> {
   const report = (error: unknown): void => say(String(error));
   serveClientChecks(lab.paths).catch(report);
   // If one of these fails, `lenj status` shows it, and pulls still work.
-  serveHostRelays(lab, [node, program, state, "bind"]).catch(report);
+  const binder = [node, program, state, "bind"];
+  serveHostRelays(lab, binder).catch(report);
+  if (lab.config.kind !== undefined) serveContainerRelays(lab, binder, report);
   if (lab.config.usesSlirp === true) keepSlirp(lab).catch(report);
   // However the supervisor ends, its connections do, too.
   await Promise.race([listenForServices(channel), ...(lab.config.pullThrough === false ? [] : [pullWanted(channel, lab.config, say)])]);

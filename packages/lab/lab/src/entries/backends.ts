@@ -6,6 +6,7 @@ export { rewindContainers } from "../backends/compose/drivers/snapshots.js";
 export { pullHandlers } from "../backends/namespaces/drivers/helper-service.js";
 export { startMachineHelper } from "../backends/namespaces/drivers/host-helper.js";
 export {
+  findNodeInit,
   insideNetwork,
   insideNode,
   isRoot,
@@ -45,3 +46,4 @@ export {
   removeSnapshot,
   snapshotDirectory,
 } from "../snapshots/drivers/snapshots.js";
+export { componentsOn } from "../topology/system-pods.js";

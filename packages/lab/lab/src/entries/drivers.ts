@@ -17,6 +17,13 @@ export { discoverResources } from "../host/drivers/served-resources.js";
 export { readUserText } from "../host/drivers/user-file.js";
 export { ignoreInGit } from "../state/drivers/git-ignore.js";
 export {
+  type AttachedContainer,
+  changeKindNetwork,
+  freeContainerAddress,
+  kindNetworkFile,
+  readKindNetwork,
+} from "../state/drivers/kind-network.js";
+export {
   contextNameOf,
   forgetLab,
   kindClusterNames,

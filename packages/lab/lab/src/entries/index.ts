@@ -49,6 +49,7 @@ export { quoteForShell, quoteIfNeeded } from "../text/shell.js";
 export { suggest } from "../text/suggest.js";
 export { readBitsPerSecond, readBytes, readCPUs, readDurationMs } from "../text/units.js";
 export {
+  addressIPv6Of,
   addressPlan,
   apiserverAddress,
   apiserverPorts,

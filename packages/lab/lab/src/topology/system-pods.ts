@@ -21,6 +21,15 @@ const upstreamNames: Readonly<Partial<Record<ProcessKind, string>>> = {
   "controller-manager": "kube-controller-manager",
 };
 
+const positionOf = (spec: ProcessSpec, processes: readonly ProcessSpec[]): number =>
+  processes.filter(({ kind }) => kind === spec.kind).indexOf(spec);
+
+/** The control plane's processes that appear to run on a node. */
+export function componentsOn(node: string, processes: readonly ProcessSpec[], config: LabConfig): ProcessSpec[] {
+  const nodes = controlPlaneNodesOf(config);
+  return processes.filter((spec) => spec.kind in upstreamNames && nodes[positionOf(spec, processes) % nodes.length]?.name === node);
+}
+
 /** The program is the one that is installed, whatever its version. */
 const containerOf = (name: string, kind: ProcessKind): corev1.Container => ({
   name,
@@ -32,10 +41,8 @@ const containerOf = (name: string, kind: ProcessKind): corev1.Container => ({
 /** The static pods of a node. Replicas take turns among the control plane nodes, and a node's second store is "etcd-2". */
 export function staticPodsOf(node: string, processes: readonly ProcessSpec[], config: LabConfig): corev1.Pod[] {
   const nodes = controlPlaneNodesOf(config);
-  return processes.flatMap((spec): corev1.Pod[] => {
-    const component = upstreamNames[spec.kind];
-    const position = processes.filter(({ kind }) => kind === spec.kind).indexOf(spec);
-    if (component === undefined || nodes[position % nodes.length]?.name !== node) return [];
+  return componentsOn(node, processes, config).flatMap((spec): corev1.Pod[] => {
+    const [component = "", position] = [upstreamNames[spec.kind], positionOf(spec, processes)];
     const own = containerOf(component, spec.kind);
     const container =
       spec.program === undefined

@@ -11,6 +11,7 @@ import type { SupervisorHandlers } from "../../api/drivers/lab-server.js";
 import { type PodRoutes, PodRouteTable } from "../../backends/namespaces/network/drivers/pod-route-table.js";
 import type { LabSupervisor } from "../../backends/supervision/drivers/lab-supervisor.js";
 import { run } from "../../host/drivers/run.js";
+import { readKindNetwork, watchKindNetwork } from "../../state/drivers/kind-network.js";
 import { readLab } from "../../state/drivers/lab-state.js";
 import { addressPlan } from "../../topology/addresses.js";
 import { hostsFileOf } from "../../topology/config.js";
@@ -55,6 +56,10 @@ export class NetworkPeers {
 
   constructor(private readonly supervisor: PeerHost) {
     this.#bridgeRoutes = new PodRouteTable({ source: publicAddressOf(addressPlan.address, supervisor.config) });
+    const warn = (error: unknown): void =>
+      void supervisor.events.add({ code: "warning", subject: "supervisor", text: `has outdated names: ${messageOf(error)}` });
+    if (supervisor.config.kind !== undefined)
+      watchKindNetwork(() => void supervisor.built.then(() => this.#inTurn(() => this.#apply())).catch(warn));
   }
 
   /** The addresses of each peer, by its name. */
@@ -166,10 +171,12 @@ export class NetworkPeers {
     await Promise.all([this.#bridgeRoutes.update(() => ipv4Routes), ...[...this.#nodes].map(applyOnNode)]);
   }
 
-  /** Docker resolves the names of all nodes on its network. */
+  /** Docker resolves the names of all nodes and other containers on its network. */
   #writeNames(clusters: readonly ClusterConfig[]): void {
     const file = hostsFileOf(this.supervisor.paths);
-    const lines = clusters.flatMap(nodesOf).map(({ name, address }) => `${address} ${name}\n`);
+    const containers = attempt(readKindNetwork)?.containers ?? [];
+    const named = containers.map(({ name, aliases, address }) => ({ name: [name, ...aliases].join(" "), address }));
+    const lines = [...named, ...clusters.flatMap(nodesOf)].map(({ name, address }) => `${address} ${name}\n`);
     // biome-ignore lint/plugin: the file ends with the supervisor
     writeFileSync(`${file}.tmp`, lines.join(""));
     // biome-ignore lint/plugin: the same

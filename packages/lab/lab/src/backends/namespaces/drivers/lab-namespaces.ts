@@ -123,11 +123,17 @@ export const insideNetworkOf = (pid: number, command: readonly string[]): string
 
 /** A command line that runs another on a node. Undefined unless the node is running on this host. */
 export function insideNode(lab: Lab, node: string, command: readonly string[]): string[] | undefined {
+  const init = findNodeInit(lab, node);
+  return init === undefined ? undefined : ["nsenter", `--target=${init}`, ...userOptions(), ...nodeNamespaces, "--", ...command];
+}
+
+/** The host's PID of a node's first process. */
+export function findNodeInit(lab: Lab, node: string): number | undefined {
   const root = readLabPid(lab);
   const init = (root === undefined ? [] : descendantsOf(root)).find(
     ({ pid, nestedPids }) => nestedPids[1] === 1 && readSystemFile(`/proc/${pid}/cmdline`).includes(`/node-init.sh\0${node}\0`),
   );
-  return init && ["nsenter", `--target=${init.pid}`, ...userOptions(), ...nodeNamespaces, "--", ...command];
+  return init?.pid;
 }
 
 const userOptions = (): string[] => (isRoot() ? [] : ["--user", "--preserve-credentials"]);

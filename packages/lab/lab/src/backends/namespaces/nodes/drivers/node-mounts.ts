@@ -19,7 +19,7 @@ import { findProgramNeeds, type NodeNeed, prepareStateNeeds } from "./node-needs
 
 export type NodeFiles = Pick<
   LabConfig,
-  "isolateNodes" | "mounts" | "containerRuntime" | "components" | "upstream" | "member" | "hasSystemPods"
+  "isolateNodes" | "mounts" | "containerRuntime" | "components" | "upstream" | "member" | "hasSystemPods" | "kind"
 >;
 
 const systemDirectories = ["/bin", "/boot", "/etc", "/lib", "/lib32", "/lib64", "/libx32", "/nix", "/opt", "/sbin", "/usr"];
@@ -95,7 +95,9 @@ export function planRoot(files: NodeFiles, directory: string): string {
     return isSystem ? planCopyOnWrite(path) : `${call(entry.isDirectory() ? "share" : "share_read_only", path, path)} || true`;
   });
   const databases = isolateNodes ? [] : packageDatabases.filter((path) => existsSync(path) && lstatSync(path).isDirectory());
-  return [...mountsOf(files, directory).flatMap(planMountPoint), ...steps, ...databases.flatMap(planCopyOnWrite)].join("\n");
+  // As in a container. Scripts give their registry's name the address 127.0.0.1 in the host's file.
+  const hosts = files.kind === undefined ? [] : [`${call("printf", "%s localhost\\n", "127.0.0.1", "::1")} > /run/defaults/etc/hosts`];
+  return [...hosts, ...mountsOf(files, directory).flatMap(planMountPoint), ...steps, ...databases.flatMap(planCopyOnWrite)].join("\n");
 }
 
 const overlay = (path: string, lower: string): string => call("copy_on_write", path, lower, isRootless() ? ",userxattr" : "");
