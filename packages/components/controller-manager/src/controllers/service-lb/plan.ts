@@ -1,12 +1,15 @@
 // Decides what becomes of a Service's load balancer: an address in its status, guarded by a finalizer.
 //
 // SL1. The finalizer is there before the address, and goes after it.
+// SL2. Beside another load balancer, a Service keeps neither. They go in one write, which cannot remove an address of the other's.
 // Source: staging/cloud-provider/controllers/service.
 import { resources } from "@lenj/client";
 import type { Action, Plan, PlannedEvent } from "@lenj/controller-runtime";
 import type { corev1 } from "@lenj/proto/k8s";
 
 export const CLEANUP_FINALIZER = "service.kubernetes.io/load-balancer-cleanup";
+/** Cloud providers use the same finalizer. Its manager tells whose it is. */
+const fieldManager = "lenj-load-balancer";
 
 export interface ObservedBalancer {
   readonly object: corev1.Service;
@@ -14,10 +17,23 @@ export interface ObservedBalancer {
   readonly address: string | undefined;
 }
 
+export interface ObservedBesideOther {
+  readonly object: corev1.Service;
+  /** What shows the other load balancer. Undefined: only this Service has an address from elsewhere, and no longer wants it. */
+  readonly other: string | undefined;
+  readonly hasOwnAddress: boolean;
+}
+
 export const wantsBalancer = ({ metadata, spec }: corev1.Service): boolean =>
   spec?.type === "LoadBalancer" && spec.loadBalancerClass === undefined && metadata?.deletionTimestamp === undefined;
 
 export const isGuarded = ({ metadata }: corev1.Service): boolean => metadata?.finalizers?.includes(CLEANUP_FINALIZER) === true;
+
+/** `service` must have its managed fields. */
+const hasOwnFinalizer = ({ metadata }: corev1.Service): boolean =>
+  metadata?.managedFields?.some(
+    ({ manager, fieldsV1 }) => manager === fieldManager && JSON.stringify(fieldsV1).includes(CLEANUP_FINALIZER),
+  ) === true;
 
 const say = (reason: string, message: string): PlannedEvent => ({ type: "Normal", reason, message });
 
@@ -46,19 +62,30 @@ export function planBalancer({ object, address }: ObservedBalancer): Plan {
   if (ingress.length > 0 && deletionTimestamp === undefined) return { status: () => ({ ...object.status, loadBalancer: {} }) };
   return {
     events: [say("DeletingLoadBalancer", "Deleting load balancer")],
-    actions: [
-      guard(
-        object,
-        finalizers.filter((name) => name !== CLEANUP_FINALIZER),
-        "its load balancer is gone",
-      ),
-    ],
+    actions: [release(object, "its load balancer is gone")],
     outcomeEvents: [say("DeletedLoadBalancer", "Deleted load balancer")],
   };
 }
 
-function guard(object: corev1.Service, finalizers: readonly string[], because: string): Action {
+/** SL2 */
+export function planBesideOther({ object, other, hasOwnAddress }: ObservedBesideOther): Plan {
+  const isMarked = hasOwnAddress || hasOwnFinalizer(object);
+  const isWaiting = (object.status?.loadBalancer?.ingress ?? []).length === 0;
+  const isNews = other !== undefined && wantsBalancer(object) && (isMarked || isWaiting);
+  const status = hasOwnAddress ? { loadBalancer: { ingress: null } } : undefined;
+  return {
+    actions: isMarked ? [release(object, "another load balancer serves it", status)] : [],
+    outcomeEvents: isNews ? [say("LeftToOtherLoadBalancer", `Lenj leaves this Service to another load balancer: ${other}`)] : [],
+  };
+}
+
+function release(object: corev1.Service, because: string, status?: object): Action {
+  const others = object.metadata?.finalizers?.filter((name) => name !== CLEANUP_FINALIZER) ?? [];
+  return guard(object, others, because, status);
+}
+
+function guard(object: corev1.Service, finalizers: readonly string[], because: string, status?: object): Action {
   // By way of the status, which is all that the role of this controller may write.
-  const body = { metadata: { resourceVersion: object.metadata?.resourceVersion, finalizers } };
-  return { verb: "patch", type: "merge", resource: resources.services, subresource: "status", object, body, because };
+  const body = { metadata: { resourceVersion: object.metadata?.resourceVersion, finalizers }, ...(status && { status }) };
+  return { verb: "patch", type: "merge", fieldManager, resource: resources.services, subresource: "status", object, body, because };
 }

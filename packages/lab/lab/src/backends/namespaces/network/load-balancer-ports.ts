@@ -1,5 +1,5 @@
 // The ports at which the machine reaches Services of type LoadBalancer. Pure.
-import { attempt, parseIP, parseIPRange } from "@lenj/base";
+import { attempt, isInRange, labRanges, parseIP, parseIPRange } from "@lenj/base";
 import type { corev1 } from "@lenj/proto/k8s";
 import { addressPlan } from "../../../topology/addresses.js";
 
@@ -22,13 +22,18 @@ function admitsHost(metadata: corev1.Service["metadata"], spec: corev1.ServiceSp
     .some(({ family, first, size }) => family === "IPv4" && hosts.some((host) => first <= host && host < first + size));
 }
 
-/** A Service with a class waits for another load balancer. */
-export const portsOf = ({ metadata, spec }: corev1.Service): ServicePort[] =>
-  spec?.type !== "LoadBalancer" || !spec.clusterIP || spec.clusterIP === "None" || spec.loadBalancerClass || !admitsHost(metadata, spec)
+/** The port of another load balancer's Service would answer whether or not that one works. Its pool may overlap with Lenj's. */
+const isServedByLenj = ({ metadata, spec, status }: corev1.Service): boolean =>
+  !spec?.loadBalancerClass &&
+  metadata?.finalizers?.includes("service.kubernetes.io/load-balancer-cleanup") === true &&
+  (status?.loadBalancer?.ingress ?? []).some(({ ip }) => ip !== undefined && isInRange(ip, labRanges.loadBalancers));
+
+export const portsOf = ({ metadata = {}, spec = {}, status = {} }: corev1.Service): ServicePort[] =>
+  spec.type !== "LoadBalancer" || !isServedByLenj({ metadata, spec, status }) || !admitsHost(metadata, spec)
     ? []
     : (spec.ports ?? [])
         .filter(({ protocol = "TCP" }) => protocol === "TCP")
-        .map(({ port }) => ({ name: `${metadata?.namespace}/${metadata?.name}:${port}`, port, to: `${spec.clusterIP}:${port}` }));
+        .map(({ port }) => ({ name: `${metadata.namespace}/${metadata.name}:${port}`, port, to: `${spec.clusterIP}:${port}` }));
 
 /** What to say to who listens, after a Service changed from `before` to `after`. */
 export function changedPorts(before: readonly ServicePort[], after: readonly ServicePort[]): ServicePort[] {

@@ -1,8 +1,8 @@
 // Tells the helper on the machine's side for which Services to listen there.
 //
-// Owns:  the way into Services, while there is one of type LoadBalancer.
+// Owns:  the way into Services, while Lenj's load balancer serves one.
 import type { Clock, Random } from "@lenj/base";
-import { type ApiClient, InformerFactory, resources } from "@lenj/client";
+import { type ApiClient, InformerFactory, objectName, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { changedPorts, portsOf, type ServicePort } from "../load-balancer-ports.js";
 import type { Gateway } from "./gateway.js";
@@ -23,15 +23,16 @@ export class LoadBalancerPorts {
   }
 
   watch(): void {
-    const onChange = (before: corev1.Service | undefined, after: corev1.Service | undefined): void => {
-      for (const port of changedPorts(before === undefined ? [] : portsOf(before), after === undefined ? [] : portsOf(after)))
-        this.#tell(port);
+    // The last state of a deleted Service need not show the ports that it had.
+    const onChange = (service: corev1.Service, after: readonly ServicePort[]): void => {
+      const before = [...this.#wanted.values()].filter(({ name }) => name.startsWith(`${objectName(service)}:`));
+      for (const port of changedPorts(before, after)) this.#tell(port);
       if (this.#wanted.size === 0) this.#leave();
     };
     this.#informers.informer<corev1.Service>(resources.services, { fieldSelector: "spec.type=LoadBalancer" }).addHandler({
-      onAdd: (service) => onChange(undefined, service),
-      onUpdate: onChange,
-      onDelete: (service) => onChange(service, undefined),
+      onAdd: (service) => onChange(service, portsOf(service)),
+      onUpdate: (_, service) => onChange(service, portsOf(service)),
+      onDelete: (service) => onChange(service, []),
     });
     this.#informers.start();
   }

@@ -60,19 +60,31 @@ it("runs the gateway while there is a LoadBalancer Service, and tells the change
   const [balancers, told] = [new LoadBalancerPorts(gateway, ports), [] as ServicePort[]];
   balancers.attach((port) => told.push(port));
   balancers.watch();
-  const service = { metadata: key("web"), spec: { type: "LoadBalancer", clusterIP: "10.96.0.9", ports: [{ port: 80 }] } };
+  const service = {
+    metadata: { ...key("web"), finalizers: ["service.kubernetes.io/load-balancer-cleanup"] },
+    spec: { type: "LoadBalancer", clusterIP: "10.96.0.9", ports: [{ port: 80 }] },
+  };
   let onReady = () => {};
   proxy.ready = new Promise((resolve) => (onReady = resolve));
-  await client.create(resources.services, service);
+  const add = async (): Promise<void> => {
+    await client.create(resources.services, service);
+    const body = { status: { loadBalancer: { ingress: [{ ip: "10.200.64.1" }] } } };
+    await client.patch(resources.services, key("web"), { type: "merge", body }, { subresource: "status" });
+  };
+  const remove = async (): Promise<void> => {
+    await client.delete(resources.services, key("web"));
+    await client.patch(resources.services, key("web"), { type: "merge", body: { metadata: { finalizers: null } } });
+  };
+  await add();
   await settle();
-  await client.delete(resources.services, key("web"));
+  await remove();
   proxy.ready = Promise.resolve();
-  await client.create(resources.services, service);
+  await add();
   await settle();
   onReady();
   expect(await usersAfter(0)).toBe(1);
   expect(told.map(({ to }) => to)).toEqual(["10.96.0.9:80", undefined, "10.96.0.9:80"]);
-  await client.delete(resources.services, key("web"));
+  await remove();
   expect(await usersAfter(0)).toBe(0);
   await balancers.close();
 });
