@@ -17,11 +17,11 @@ import { forgetFlows, listFlows } from "@lenj/syscalls/flows";
 import { serveDNS } from "../backends/faults/http-and-dns/drivers/dns-proxy.js";
 import { serveHTTP } from "../backends/faults/http-and-dns/drivers/http-proxy.js";
 import type { Counted } from "../backends/faults/http-and-dns/drivers/message-faults.js";
+import { ownOwner, probeOwners } from "../backends/faults/http-and-dns/drivers/probe-owners.js";
 import { ProxySockets } from "../backends/faults/http-and-dns/drivers/sockets.js";
 import { takeOverConnections } from "../backends/faults/http-and-dns/drivers/take-over.js";
 import {
   type ProxyPorts,
-  redirectOnlyToListeners,
   redirectRules,
   sourcePortsOutside,
   spareHandshakes,
@@ -29,6 +29,7 @@ import {
   stopRedirecting,
   unsettledSockets,
 } from "../backends/faults/http-and-dns/redirect-rules.js";
+import { observeTransparentSockets, sidecarRules } from "../backends/faults/http-and-dns/sidecar-rules.js";
 import { runNft } from "../backends/faults/pods/drivers/nft.js";
 import { Undo } from "../backends/faults/pods/drivers/undo.js";
 import { tryRun } from "../host/drivers/run.js";
@@ -42,11 +43,11 @@ const [type, port, table = ""] = process.argv.slice(2);
 const [first = 0, last = 0] = readFileSync("/proc/sys/net/ipv4/ip_local_port_range", "utf8").split(/\s+/).map(Number);
 const sockets = new ProxySockets(Number(port), sourcePortsOutside([first, last]));
 
-let hasZone = type === "dns-fault";
+let hasModules = true;
 
 async function applyRules(input: string): Promise<void> {
   await runNft([], input);
-  if (type !== "dns-fault" || hasZone) return;
+  if (type !== "dns-fault" || hasModules) return;
   // A resolver that keeps its UDP socket would otherwise keep its old route. The responses in flight are lost.
   for (const family of ["IPv4", "IPv6"] as const) {
     const queries = (await listFlows(family)).filter(({ servicePort }) => servicePort === sockets.port);
@@ -54,13 +55,20 @@ async function applyRules(input: string): Promise<void> {
   }
 }
 
-/** Not every kernel has conntrack zones. */
+/** Not every kernel has conntrack zones and nft_socket. */
 async function startRedirecting(ports: ProxyPorts, exceptions: string): Promise<void> {
-  await applyRules(redirectRules(table, sockets.port, ports, sockets.sourcePorts, hasZone) + exceptions).catch((error: unknown) => {
-    if (!hasZone) throw error;
-    hasZone = false;
+  const rules = redirectRules(table, sockets.port, ports, sockets.sourcePorts, hasModules);
+  const transparent = hasModules && ports.incoming !== undefined ? observeTransparentSockets(table) : "";
+  await applyRules(rules + transparent + exceptions).catch((error: unknown) => {
+    if (!hasModules) throw error;
+    hasModules = false;
     return startRedirecting(ports, exceptions);
   });
+}
+
+async function observeSidecar(): Promise<void> {
+  await runNft([], sidecarRules(table, sockets.port, sockets.sourcePorts, ownOwner));
+  await probeOwners(table, sockets, addressPlan.address, type === "dns-fault");
 }
 
 async function findExceptions(): Promise<string> {
@@ -104,12 +112,12 @@ async function main(): Promise<void> {
     const listed = JSON.parse(line) as ListedFault[];
     for (const [id, end] of ends) if (!listed.some((fault) => fault.id === id) && ends.delete(id)) end.abort();
     if (listed.length === 0) break;
-    const exceptions = isFirst && http !== undefined ? await findExceptions() : "";
-    if (isFirst) await startRedirecting(ports, exceptions).then(() => confirm());
-    if (isFirst && http !== undefined) {
-      // Without these kernel modules, the fault still affects new connections.
-      await runNft([], redirectOnlyToListeners(table, sockets.port, http.incoming) + exceptions).catch(() => {});
-      await takeOverConnections(table, http, sockets, undo).catch(() => undo.run());
+    if (isFirst) {
+      await observeSidecar();
+      await startRedirecting(ports, http === undefined ? "" : await findExceptions());
+      await confirm();
+      // Without NFQUEUE, the fault still affects new connections.
+      if (http !== undefined) await takeOverConnections(table, http, sockets, undo).catch(() => undo.run());
     }
     // Not earlier: a fault's span and duration count from its acknowledgement.
     faults = listed.map((fault) => {
@@ -127,7 +135,7 @@ async function main(): Promise<void> {
   // A stream that has reached the proxy cannot leave it, and must not end with the fault. The pod's interface ends with the pod.
   const hasSockets = (): boolean => sockets.clients.size + sockets.exchanges > 0;
   const isNeeded = async (): Promise<boolean> =>
-    hasSockets() || (await tryRun("ss", unsettledSockets(ports, sockets.sourcePorts))).stdout.trim() !== "" || hasSockets();
+    hasSockets() || (await tryRun("ss", unsettledSockets(sockets.sourcePorts))).stdout.trim() !== "" || hasSockets();
   do await setTimeout(500);
   while ((await isNeeded()) && Object.keys(networkInterfaces()).some((name) => name !== "lo"));
 }

@@ -60,6 +60,7 @@ const requirements = () =>
     go: programs("go", "golang-go"),
     h2load: programs("h2load nghttp", "nghttp2-client"),
     ip: programs("ip", "iproute2"),
+    iptables: programs("iptables-legacy iptables-nft", "iptables"),
     java: { ...programs("java mvn"), what: "Java 25 and Maven 3.10" },
     kubectl: programs("kubectl"),
     llvm: programs("llvm-mc llvm-objcopy", "llvm"),

@@ -1,5 +1,5 @@
 // Answers the DNS queries that faults select, over UDP and TCP, and forwards the others to the server that the pod asked.
-import { createSocket, type Socket as DatagramSocket } from "node:dgram";
+import type { Socket as DatagramSocket } from "node:dgram";
 import { once } from "node:events";
 import type { Socket } from "node:net";
 import { SystemRandom } from "@lenj/base";
@@ -21,7 +21,7 @@ export async function serveDNS(sockets: ProxySockets, faults: () => readonly Cou
     return planned.response;
   };
 
-  const datagrams = await bind("udp6").catch(() => bind("udp4"));
+  const datagrams = await sockets.listenForDatagrams("udp6").catch(() => sockets.listenForDatagrams("udp4"));
   datagrams.on("message", (query, { address, port }) => {
     answer(query, async () => exchangeDatagrams(await sockets.connectDatagrams(address), query)).then(
       (response) => response && datagrams.send(response, port, address, () => {}),
@@ -42,12 +42,6 @@ export async function serveDNS(sockets: ProxySockets, faults: () => readonly Cou
   };
   const outgoing = await sockets.listen("outgoing", (client, to) => void serveStream(client, to).catch(() => client.destroy()));
   return { outgoing, datagrams: datagrams.address().port };
-}
-
-async function bind(type: "udp4" | "udp6"): Promise<DatagramSocket> {
-  const socket = createSocket(type);
-  await once(socket.bind(0), "listening");
-  return socket;
 }
 
 async function exchangeDatagrams(server: DatagramSocket, query: Buffer): Promise<Buffer> {

@@ -1,18 +1,20 @@
 // The sockets of an intercepting proxy: those that accept redirected traffic, and those that lead to its original destination.
 import { createSocket, type Socket as DatagramSocket } from "node:dgram";
 import { once } from "node:events";
-import { type AddressInfo, connect, createServer, isIPv6, type Socket } from "node:net";
-import type { PortRange } from "../redirect-rules.js";
+import { connect, createServer, isIPv6, type Server, type Socket } from "node:net";
+import type { PortRange } from "../sidecar-rules.js";
 
 const bindAttemptsMax = 64;
 
 /** A dual-stack socket shows IPv4 addresses in their mapped form. */
-const unmapped = (address = ""): string => address.replace(/^::ffff:(?=\d+\.)/, "");
+export const unmapped = (address = ""): string => address.replace(/^::ffff:(?=\d+\.)/, "");
 
 /** Where the proxy must connect to reach the server that a client meant (R1, R6). */
 export interface Route {
   readonly host: string;
   readonly port: number;
+  /** Of an incoming connection: the address that the client meant. */
+  readonly localAddress?: string;
 }
 
 export type Serve = (client: Socket, route: Route) => void;
@@ -38,10 +40,30 @@ export class ProxySockets {
   async listen(direction: "incoming" | "outgoing", serve: Serve): Promise<number> {
     const server = createServer({ noDelay: true }, (client) => {
       this.adopt(client);
-      serve(client, { host: unmapped(client.remoteAddress), port: direction === "incoming" ? (client.localPort ?? 0) : this.port });
+      const [host, localAddress] = [unmapped(client.remoteAddress), unmapped(client.localAddress)];
+      serve(client, direction === "incoming" ? { host, port: client.localPort ?? 0, localAddress } : { host, port: this.port });
     });
-    await once(server.listen(0).unref(), "listening");
-    return (server.address() as AddressInfo).port;
+    return await this.#listen(server.unref());
+  }
+
+  listenForDatagrams(type: "udp4" | "udp6"): Promise<DatagramSocket> {
+    return this.#fromOwnPort(async (localPort) => {
+      const socket = createSocket(type);
+      try {
+        await once(socket.bind(localPort), "listening");
+        return socket;
+      } catch (error) {
+        socket.close();
+        throw error;
+      }
+    });
+  }
+
+  async findFreePort(): Promise<number> {
+    const server = createServer();
+    const port = await this.#listen(server);
+    await once(server.close(), "close");
+    return port;
   }
 
   /** Connects on behalf of a client, and disconnects when the client does. */
@@ -57,20 +79,21 @@ export class ProxySockets {
     });
   }
 
-  connectDatagrams(address: string): Promise<DatagramSocket> {
-    return this.#fromOwnPort(async (localPort) => {
-      const socket = createSocket(isIPv6(unmapped(address)) ? "udp6" : "udp4");
-      try {
-        await once(socket.bind(localPort), "listening");
-        socket.connect(this.port, unmapped(address));
-        await once(socket, "connect");
-        this.exchanges++;
-        return socket.once("close", () => this.exchanges--);
-      } catch (error) {
-        socket.close();
-        throw error;
-      }
-    });
+  async connectDatagrams(address: string): Promise<DatagramSocket> {
+    const socket = await this.listenForDatagrams(isIPv6(unmapped(address)) ? "udp6" : "udp4");
+    try {
+      socket.connect(this.port, unmapped(address));
+      await once(socket, "connect");
+      this.exchanges++;
+      return socket.once("close", () => this.exchanges--);
+    } catch (error) {
+      socket.close();
+      throw error;
+    }
+  }
+
+  #listen(server: Server): Promise<number> {
+    return this.#fromOwnPort((port) => once(server.listen(port), "listening").then(() => port));
   }
 
   async #fromOwnPort<T>(open: (port: number) => Promise<T>): Promise<T> {

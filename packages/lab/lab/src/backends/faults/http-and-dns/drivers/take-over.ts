@@ -5,17 +5,19 @@
 // T3. HTTP/1 continues in the proxy, and the server sees an idle connection close.
 // T4. HTTP/2 cannot continue there, because its header compression has state. Open streams are relayed, and the client gets a GOAWAY.
 // T5. That refuses the new request only if the client sends it again, as gRPC does, or if a fault aborts every request. Otherwise it escapes.
+// T6. If the pod has redirected the connection to its sidecar, the new client connects to the sidecar's socket.
+// T7. A sidecar may connect with the address of its own client. The new server then needs a route that keeps its packets in the pod.
 import { randomInt } from "node:crypto";
 import { on, once } from "node:events";
 import type { Socket } from "node:net";
 import { networkInterfaces } from "node:os";
 import { pipeline } from "node:stream/promises";
 import { setTimeout } from "node:timers/promises";
-import { formatIP, getOrInsert, SystemClock } from "@lenj/base";
+import { formatIP, getOrInsert, parseIP, SystemClock } from "@lenj/base";
 import { assembleRepair, encodeVerdict, type QueuedPacket, type RepairedSocket } from "@lenj/syscalls/faults";
 import { forgetFlows, tcpTupleOf } from "@lenj/syscalls/flows";
 import { architecture, channelDescriptor, spawnProgram } from "@lenj/syscalls/spawn";
-import { run } from "../../../../host/drivers/run.js";
+import { run, tryRun } from "../../../../host/drivers/run.js";
 import { openNetfilterSocket } from "../../pods/drivers/netfilter-socket.js";
 import { runNft } from "../../pods/drivers/nft.js";
 import type { Undo } from "../../pods/drivers/undo.js";
@@ -31,10 +33,19 @@ import {
   parseSegment,
   type Segment,
 } from "../open-connections.js";
-import { guardPorts, impersonate, openConnectionChains, openConnectionRules, releasePorts, takeOverMark } from "../redirect-rules.js";
+import {
+  guardPorts,
+  impersonate,
+  inPodMark,
+  openConnectionChains,
+  openConnectionRules,
+  releasePorts,
+  routeInPod,
+  takeOverMark,
+} from "../redirect-rules.js";
 import { type Phase, WatchedConnection } from "../watched-connection.js";
 import type { HTTPProxy } from "./http-proxy.js";
-import type { ProxySockets } from "./sockets.js";
+import { type ProxySockets, unmapped } from "./sockets.js";
 
 const repairMsMax = 10_000;
 const watchMs = 200;
@@ -43,6 +54,11 @@ const familyOf = ({ address }: Endpoint): "IPv4" | "IPv6" => (address.length ===
 const hostOf = (endpoint: Endpoint): string => formatIP(BigInt(`0x${endpoint.address.toString("hex")}`), familyOf(endpoint));
 const format = (endpoint: Endpoint): string =>
   `${familyOf(endpoint) === "IPv4" ? hostOf(endpoint) : `[${hostOf(endpoint)}]`}:${endpoint.port}`;
+
+function endpointOf(host = "", port = 0): Endpoint {
+  const { family, value = 0n } = parseIP(unmapped(host)) ?? {};
+  return { address: Buffer.from(value.toString(16).padStart(family === "IPv4" ? 8 : 32, "0"), "hex"), port };
+}
 
 export async function takeOverConnections(table: string, proxy: HTTPProxy, sockets: ProxySockets, undo: Undo): Promise<void> {
   const { incoming, outgoing } = proxy;
@@ -104,16 +120,20 @@ async function takeOver(
 ): Promise<void> {
   const { from: client, to: server, sequence, acknowledged, payload } = held[0] as Segment;
   const { segmentBytesMax, scales } = await (isIncoming ? optionsOf(server, client) : optionsOf(client, server));
+  const receiver = (!isIncoming && (await sidecarOf(client))) || server;
   const swapped = scales && ([scales[1], scales[0]] as const);
-  const [asServer, asClient] = [server, client].map(() => takeOverMark + randomInt(2 ** 24)) as [number, number];
+  const isFromSidecar = isIncoming && (await run("ss", ["-Htn", "src", format(client), "dst", format(server)])) !== "";
+  // T7. The rule may exist.
+  if (isFromSidecar) await tryRun("ip", [familyOf(client) === "IPv4" ? "-4" : "-6", "-batch", "-"], { input: routeInPod(hostOf(server)) });
+  const [asServer, asClient] = [(isFromSidecar ? inPodMark : takeOverMark) + randomInt(2 ** 23), takeOverMark + randomInt(2 ** 23)];
   await runNft(
     [],
     impersonate(table, asServer, format(server)) + impersonate(table, asClient, format(client)) + guardPorts(table, client.port),
   );
   // Without a SYN, a new socket would use the entry of an earlier connection from its port, and not get its address translation.
   const forget = ([toClient, toServer]: readonly Socket[]): Promise<unknown> => {
-    const ownOf = (socket?: Socket): Endpoint => ({ address: (isIncoming ? server : client).address, port: socket?.localPort ?? 0 });
-    const tuples = [tcpTupleOf(client, server), tcpTupleOf(ownOf(toClient), client), tcpTupleOf(ownOf(toServer), server)];
+    const ownOf = (socket?: Socket): Endpoint => endpointOf(socket?.localAddress, socket?.localPort);
+    const tuples = [tcpTupleOf(client, server), tcpTupleOf(ownOf(toClient), client), tcpTupleOf(ownOf(toServer), receiver)];
     return forgetFlows(
       familyOf(client),
       tuples.map((tuple) => ({ tuple })),
@@ -123,14 +143,15 @@ async function takeOver(
   const receiveNext = (sequence + start.length) >>> 0;
   const [toClient, toServer] = (await repair(forget, [
     { ...client, mark: asServer, sendNext: acknowledged, receiveNext, segmentBytesMax, scales: isIncoming ? scales : swapped },
-    { ...server, mark: asClient, sendNext: sequence, receiveNext: acknowledged, segmentBytesMax, scales: isIncoming ? swapped : scales },
+    { ...receiver, mark: asClient, sendNext: sequence, receiveNext: acknowledged, segmentBytesMax, scales: isIncoming ? swapped : scales },
   ])) as [Socket, Socket];
   sockets.adopt(toClient);
   toClient.unshift(start);
   const stream = isHTTP1Request(payload) ? undefined : openedStream(payload);
   if (stream === undefined) {
     toServer.resume().end();
-    proxy.serve(toClient, isIncoming ? { host: hostOf(client), port: proxy.incoming } : { host: hostOf(server), port: server.port });
+    const inward = { host: hostOf(client), port: proxy.incoming, localAddress: hostOf(server) };
+    proxy.serve(toClient, isIncoming ? inward : { host: hostOf(server), port: server.port });
     return;
   }
   const [isRepeated, aborting] = [isGRPCCall(start, stream), proxy.abortingAll()];
@@ -139,6 +160,13 @@ async function takeOver(
   toClient.write(goAwayBefore(refused));
   const relays = [pipeline(toServer, toClient), pipeline(toClient, (chunks) => framesBefore(refused, chunks), toServer)];
   void Promise.allSettled(relays);
+}
+
+/** T6 */
+async function sidecarOf(client: Endpoint): Promise<Endpoint | undefined> {
+  const listing = await run("ss", ["-Htn", "state", "established", "dst", format(client)]);
+  const [, host, port] = /^\d+\s+\d+\s+\[?([^\s\]]+)\]?:(\d+)/.exec(listing) ?? [];
+  return host === undefined ? undefined : endpointOf(host, Number(port));
 }
 
 /** Of the pod's own end of the connection. */

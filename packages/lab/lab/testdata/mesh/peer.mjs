@@ -1,0 +1,47 @@
+// An HTTP server on port 8080 and a client that its parent directs. With a key and certificate, it uses TLS and is also a name server.
+import { createSocket } from "node:dgram";
+import { Resolver } from "node:dns/promises";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import http from "node:http";
+import https from "node:https";
+import { text } from "node:stream/consumers";
+
+const [own, other, file] = process.argv.slice(2);
+const pem = file && readFileSync(file);
+const web = pem ? https : http;
+const [fresh, kept] = [false, true].map((keepAlive) => new web.Agent({ keepAlive, ca: pem, checkServerIdentity: () => {} }));
+
+const server = web.createServer({ key: pem, cert: pem, keepAliveTimeout: 0 }, (request, response) =>
+  response.end(request.socket.remoteAddress),
+);
+await once(server.listen(8080, own), "listening");
+if (pem) {
+  const answer = Buffer.from("c00c00010001000000000004c0000201", "hex");
+  const names = createSocket("udp4", (query, { address, port }) => {
+    const question = query.subarray(12, query.indexOf(0, 12) + 5);
+    names.send([query.subarray(0, 2), Buffer.from("81800001000100000000", "hex"), question, answer], port, address);
+  });
+  await once(names.bind(53), "listening");
+} else {
+  process.setgid(1000);
+  process.setuid(1000);
+}
+
+async function get(path, agent) {
+  const options = { host: other, port: 8080, path, agent, signal: AbortSignal.timeout(10_000) };
+  const request = web.get(options);
+  const [response] = await once(request, "response");
+  return `${response.statusCode} ${await text(response)}${request.reusedSocket ? " again" : ""}`;
+}
+
+function resolve(name) {
+  const resolver = new Resolver({ tries: 1, timeout: 10_000 });
+  resolver.setServers([other]);
+  return resolver.resolve4(name).then(String);
+}
+
+process.on("message", ({ path, isKept, name }) =>
+  (name ? resolve(name) : get(path, isKept ? kept : fresh)).catch(({ code }) => code).then((result) => process.send(result)),
+);
+process.send("ready");
