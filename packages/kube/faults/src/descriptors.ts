@@ -65,7 +65,7 @@ const peers: Parameter = {
   name: "from",
   unit: "text",
   ...podOption,
-  help: "affect only traffic with these pods, IP addresses or CIDRs, comma-separated; `pods` is all pods, `apiserver` the API",
+  help: "affect only traffic with these pods, IP addresses or CIDRs, comma-separated; `pods` is all pods, `apiserver` the API, kind-NAME another cluster",
 };
 const correlationPercent: Parameter = {
   name: "correlation",
@@ -167,7 +167,7 @@ export const faultDescriptors: { readonly [T in FaultType]: FaultDescriptor<T> }
         name: "from",
         unit: "host",
         isPositional: true,
-        help: "the other host, or for a pod, comma-separated pods, IP addresses, CIDRs, `pods` or `apiserver` (default: all others)",
+        help: "the other host, or kind-NAME for another cluster; for a pod, that or comma-separated pods, IP addresses, CIDRs, `pods` or `apiserver` (default: all others)",
       },
       oneWay: { name: "oneWay", unit: "flag", help: "drop only the packets that the target sends" },
       direction,

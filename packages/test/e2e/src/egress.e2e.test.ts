@@ -84,7 +84,7 @@ describeLab("egress", () => {
     it("is on by default, for TCP, UDP and the host's DNS server on loopback", async () => {
       expect(said.match(/egress: .*/g)).toEqual([expect.stringContaining("slirp4netns")]);
       const urls = [server, udp, "http://web.test:8000", "http://long.test:8000", "http://searched:8000", "http://198.51.100.1:8003"];
-      for (const where of [inPod("plain"), inPod("default"), inPod("node"), onNode])
+      for (const where of [inPod("plain"), inPod("default"), inPod("node"), onNode, ["run", process.execPath]])
         expect(await responses(where, ...urls)).toEqual(["outside", "outside", "outside", "outside", "outside", "host"]);
     }, 120_000);
 
@@ -218,6 +218,7 @@ describeLab("egress", () => {
     it("does not change the host, and ends with a lab that is killed", async () => {
       expect(await lab.mustLenj("up", ...small)).toContain("through slirp4netns");
       expect(await responses(onNode, "http://web.test:8000", named)).toEqual(["outside", ""]);
+      expect((await lab.lenj("run", "true")).stderr).toContain("this kernel lacks the nftables bridge family");
       await lab.mustLenj("loss", "node-1", "100%");
       expect(await responding(onNode, server)).toEqual([]);
       expect(await host.shell("nft list tables; cat /proc/sys/net/ipv4/ip_forward")).toBe("0\n");

@@ -26,3 +26,15 @@ it("forgets a partition that could not be applied", async () => {
   await expect(partitions.set(isolated)).rejects.toThrow("nft failed");
   expect([partitions.has(isolated), partitions.cuts]).toEqual([false, []]);
 });
+
+it("cuts an isolated host from one that is added later", async () => {
+  const all = [...hosts];
+  const partitions = new Partitions(
+    () => all,
+    () => {},
+  );
+  await Promise.all([partitions.set(isolated), partitions.set({ ...between, from: "c" })]);
+  all.push({ name: "d", kind: "cluster", address: "" });
+  await partitions.onHostAdded("d");
+  expect(partitions.cuts.filter((cut) => cut.includes("d"))).toEqual([["a", "d"]]);
+});

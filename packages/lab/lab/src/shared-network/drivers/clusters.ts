@@ -6,6 +6,7 @@
 
 import { randomBytes } from "node:crypto";
 import { attempt, messageOf, withLock } from "@lenj/base";
+import { makeDirectory } from "@lenj/base/durable";
 import { LabChannel, supervisorMethods } from "../../api/drivers/lab-channel.js";
 import { runInside } from "../../backends/namespaces/network/drivers/outside.js";
 import { kindClusterNames, stateOfKindCluster, userStateDirectory } from "../../state/drivers/known-labs.js";
@@ -38,7 +39,10 @@ export const sharedClientsDirectory = (): string => `${userStateDirectory()}/kin
 export const findNeighbour = (): number | undefined =>
   [...runningClusters().map(readLabPid), ...readClients(sharedClientsDirectory()).values()].find((pid) => pid !== undefined);
 
-export const withNetworkLock = <T>(work: () => Promise<T>): Promise<T> => withLock(`${userStateDirectory()}/kind-network.lock`, work);
+export function withNetworkLock<T>(work: () => Promise<T>): Promise<T> {
+  makeDirectory(userStateDirectory());
+  return withLock(`${userStateDirectory()}/kind-network.lock`, work);
+}
 
 /** A name for both ends of a new link. */
 export const newLinkName = (): string => `lenj-${randomBytes(5).toString("hex")}`;

@@ -1,0 +1,126 @@
+// examples/two-clusters, and the network that kind clusters share with each other and with `lenj run`.
+import { readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { listen } from "@lenj/base";
+import { describeLab, eventually, repository } from "./lab.js";
+import { Reader } from "./reader.js";
+
+const page = readFileSync(`${repository}examples/two-clusters/README.md`, "utf8");
+const commands = [...page.matchAll(/^ {4}(.+)$/gm)].map(([, command = ""]) => command);
+const commandWith = (text: string) => commands.find((command) => command.includes(text)) ?? `false "${text}"`;
+
+describeLab("two kind clusters", () => {
+  let reader: Reader;
+  const failure = (command: string) => reader.type(command).catch((error: Error) => error.message);
+  const field = (cluster: string, object: string, path: string) =>
+    reader.type(`kubectl --context kind-${cluster} get ${object} -o 'jsonpath=${path}'`);
+  const nodeAddress = (cluster: string) => field(cluster, "nodes", "{..addresses[?(@.type=='InternalIP')].address}".replaceAll("'", '"'));
+  const script = (url: string) =>
+    `fetch('${url}', { signal: AbortSignal.timeout(3000) }).then((one) => one.text()).then(console.log, () => console.log('failed'))`;
+  const fromPod = (url: string) => reader.type(`kubectl --context kind-east exec web -- node -e "${script(url)}"`);
+  const fromHost = (url: string) => reader.type(`lenj run --kind node -e "${script(url)}"`);
+  const untilFromPod = (url: string) => eventually(url, async () => !(await fromPod(url)).includes("failed"), 60_000);
+  const west = { pod: "", service: "", balancer: "", nodePort: "" };
+
+  beforeAll(async () => {
+    reader = new Reader().rootlessIfRequested();
+    await reader.type("export KUBECONFIG=$PWD/config LENJ_EGRESS=off");
+  });
+  afterAll(() => reader.close(), 120_000);
+
+  it("are created at once, one of them by a program that then reaches both", async () => {
+    const [inside] = await Promise.all([
+      reader.type(`lenj run --kind sh -c '${commandWith("east-cluster")} && kubectl --context kind-east get nodes'`),
+      reader.type(commandWith("west-cluster")),
+    ]);
+    expect(inside).toMatch(/east-control-plane +Ready/);
+    const addresses = await Promise.all(["east", "west"].map(nodeAddress));
+    expect(addresses.toSorted()).toEqual(["10.200.1.1", "10.200.33.1"]);
+    const versionOf = (cluster: string, at: number) =>
+      `kubectl --context kind-${cluster} -s https://${addresses[at]}:6443 get --raw /livez`;
+    expect(await reader.type(`lenj run --kind sh -c '${["east", "west"].map(versionOf).join("; ")}'`)).toBe("okok");
+  }, 300_000);
+
+  it("reach each other's nodes and load balancers, but no pod or cluster IP", async () => {
+    const server = "http.createServer((request, response) => response.end(request.socket.remoteAddress)).listen(8080, '0.0.0.0')";
+    for (const cluster of ["east", "west"])
+      await reader.type(`kubectl --context kind-${cluster} run web --image lenj.local/web:1 --command -- node -e "${server}"`);
+    await reader.type("kubectl --context kind-west expose pod web --port 8080 --type LoadBalancer");
+    for (const cluster of ["east", "west"])
+      await reader.type(`kubectl --context kind-${cluster} wait --for=condition=Ready pod/web --timeout=120s`);
+    west.pod = `http://${await field("west", "pod/web", "{.status.podIP}")}:8080`;
+    west.service = `http://${await field("west", "service/web", "{.spec.clusterIP}")}:8080`;
+    west.balancer = `http://${await field("west", "service/web", "{..ingress[0].ip}")}:8080`;
+    west.nodePort = `http://west-control-plane:${await field("west", "service/web", "{..nodePort}")}`;
+    expect(west.pod + west.service).toMatch(/\/10\.20\..*\/10\.21\.0\./);
+    await untilFromPod(west.nodePort);
+    await untilFromPod(west.balancer);
+    expect(await Promise.all([fromPod(west.pod), fromPod(west.service), fromHost(west.pod)])).toEqual(Array(3).fill("failed\n"));
+    expect(await fromHost(west.balancer)).toMatch(/^10\./);
+  }, 300_000);
+
+  it("let an API server call a webhook on the other's node", async () => {
+    const url = `https://west-control-plane:6443/`;
+    const rules = [{ apiGroups: [""], apiVersions: ["v1"], operations: ["CREATE"], resources: ["podtemplates"] }];
+    const webhooks = [{ name: "a.example.com", clientConfig: { url }, rules, sideEffects: "None", admissionReviewVersions: ["v1"] }];
+    const hook = {
+      apiVersion: "admissionregistration.k8s.io/v1",
+      kind: "ValidatingWebhookConfiguration",
+      metadata: { name: "a" },
+      webhooks,
+    };
+    const template = { spec: { containers: [{ name: "a", image: "a" }] } };
+    writeFileSync(`${reader.folder}/hook.json`, JSON.stringify(hook));
+    writeFileSync(
+      `${reader.folder}/object.json`,
+      JSON.stringify({ apiVersion: "v1", kind: "PodTemplate", metadata: { name: "a" }, template }),
+    );
+    await reader.type("kubectl --context kind-east create -f hook.json");
+    // It has seen the other cluster's certificate, which it does not trust.
+    const create = "kubectl --context kind-east create --dry-run=server -f object.json";
+    await eventually("the webhook's call", async () => /failed calling webhook.*certificate/.test(await failure(create)));
+  }, 120_000);
+
+  it("route pods and Services once they are connected, and pods keep their addresses", async () => {
+    await reader.type(commandWith("kind connect"));
+    expect(await fromPod(west.pod)).toBe(`${await field("east", "pod/web", "{.status.podIP}")}\n`);
+    expect(await fromPod(west.service)).toMatch(/^10\./);
+    await reader.type("lenj --name kind-east partition pod/web kind-west");
+    expect(await Promise.all(Object.values(west).map(fromPod))).toEqual(Array(4).fill("failed\n"));
+    await reader.type("lenj --name kind-east heal");
+    expect(await fromPod(west.pod)).toMatch(/^10\.10\./);
+  }, 120_000);
+
+  it("give a program the host's loopback and its own exit code, and start no other lab for it", async () => {
+    const server = createServer((_, response) => response.end("host"));
+    try {
+      expect(await fromHost(`http://127.0.0.1:${await listen(server)}`)).toBe("host\n");
+    } finally {
+      server.close();
+    }
+    expect(await reader.type("lenj --name kind-west run sh -c 'exit 7' || echo $?")).toBe("7\n");
+    expect(await failure("lenj run --kind lenj up")).toContain("Cannot start a lab under `lenj run`");
+  }, 120_000);
+
+  it("run the example", async () => {
+    for (const text of ["east.yaml", "west.yaml", "wait", "put color blue", "partition kind-west", "put color green"])
+      await reader.type(commandWith(text));
+    expect(await failure(commandWith("-- etcdctl get"))).toMatch(/ended with 1:\nError: .*(timeout|timed out|leader)/);
+    expect(await fromHost(west.balancer)).toMatch(/^10\./);
+    await reader.type(commandWith("heal"));
+    expect(await reader.type(commandWith("until etcdctl get"))).toContain("color\ngreen\n");
+    const report = await reader.type(commandWith("experiment run"));
+    expect(report).toContain("PASSED");
+    expect(report).toMatch(/\d+ packets/);
+  }, 300_000);
+
+  it("stay connected through a restart, and forget a cluster that has gone", async () => {
+    await reader.type("lenj --name kind-west down");
+    await eventually("the peer to go", async () =>
+      (await failure("lenj --name kind-east partition kind-west --for 1s")).includes("ended with 1"),
+    );
+    await reader.type("lenj --name kind-west up");
+    await untilFromPod(west.service);
+    await reader.type(commandWith("delete clusters"));
+  }, 300_000);
+});
