@@ -3,6 +3,8 @@
 // L1. Nothing of a response reaches the client before the fault ends.
 // L2. Without root, a queue may not change a packet, and the kernel resets only a packet's sender. So the request's acknowledgement is
 //     dropped too, and the client gets its reset when it sends the request again.
+// L3. On a CNI plugin's bridge, that reset keeps the pod's address in place of the Service's, and the client ignores it. So once the pod's
+//     end has been reset too, the client's packets pass, and the pod answers them with a reset.
 // Source: RFC 9293.
 import type { Random } from "@lenj/base";
 import type { FaultParameters } from "@lenj/faults";
@@ -30,8 +32,8 @@ function parseSegment(packet: Buffer): Segment {
 const addressesOf = ({ packet, isIPv6 }: Segment): Buffer => (isIPv6 ? packet.subarray(8, 40) : packet.subarray(12, 20));
 
 export class LostResponses {
-  /** By the client's address and port. `sending`: more of the request follows. `reset`: the client has got its reset. */
-  readonly #connections = new Map<string, "sending" | "awaited" | "cut" | "reset">();
+  /** By the client's address and port. `sending`: more of the request follows. `reset`: the client was sent its reset. `closed`: the pod too. */
+  readonly #connections = new Map<string, "sending" | "awaited" | "cut" | "reset" | "closed">();
   hits = 0;
 
   constructor(
@@ -52,11 +54,11 @@ export class LostResponses {
     const [flags, hasData] = [packet.readUInt8(header + 13), packet.length > data];
     if (flags & syn) this.#connections.delete(key);
     const state = this.#connections.get(key);
-    if (state === "cut" || state === "reset") {
+    if (state === "cut" || state === "reset" || state === "closed") {
       if (mode === "silence") return "drop";
-      if (flags & rst) return "accept";
+      if (flags & rst || (state === "closed" && !isFromPod)) return "accept"; // L3
       if (isFromPod && state === "cut") return "drop";
-      this.#connections.set(key, "reset");
+      this.#connections.set(key, isFromPod ? "closed" : "reset");
       return "reject";
     }
     if (!isFromPod) {
