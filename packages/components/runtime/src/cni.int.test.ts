@@ -215,8 +215,10 @@ describeNeeding(["root", "ip", "nft", "busybox", "cni"], "a network of CNI plugi
     expect(await conditionOf("NetworkReady")).toMatchObject({ status: false, reason: "NetworkPluginNotReady" });
     await expect(run()).rejects.toThrow("cni plugin not initialized");
     mkdirSync(`${directory()}/node.d`);
-    writeFileSync(`${directory()}/node.d/20-late.conflist`, JSON.stringify(networkIn(directory())));
+    writeFileSync(`${directory()}/node.d/20-late.conflist`, JSON.stringify(networkIn(directory())).replace("portMappings", "other"));
     expect([(await conditionOf("NetworkReady"))?.status, await conditionOf("SinglePodNetwork")]).toEqual([true, undefined]);
-    await end(await run());
+    const id = await run();
+    expect(inNode("nft", "list", "ruleset").stdout).not.toContain("8080");
+    await end(id);
   });
 });

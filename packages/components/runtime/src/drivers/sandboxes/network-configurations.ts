@@ -47,10 +47,14 @@ export class NetworkConfigurations {
     this.#builtInPath = `${sources.nodeDirectory}/10-${sources.builtInName}.conflist`;
   }
 
+  get hasBuiltIn(): boolean {
+    return this.sources.builtInName !== "";
+  }
+
   setRanges(ranges: readonly string[]): void {
     this.#builtIn = { ...this.#builtIn, ranges };
-    const { nodeDirectory, builtInName } = this.sources;
-    if (nodeDirectory === "" || builtInName === "") return;
+    const { nodeDirectory } = this.sources;
+    if (nodeDirectory === "" || !this.hasBuiltIn) return;
     const text = attempt(() => readFileSync(this.#builtInPath, "utf8"));
     if (ranges.every((range) => text?.includes(`"${range}"`))) return; // K1
     try {
@@ -63,12 +67,12 @@ export class NetworkConfigurations {
 
   /** The plugins to call for a new pod. Undefined: it gets the built-in network alone. Throws RuntimeError if it can get none. */
   current(): CNIRecord | undefined {
-    const { ranges, name } = this.#builtIn;
+    const { ranges } = this.#builtIn;
     const list = this.#readList();
     const chained = list === undefined ? [] : findChained(list, this.#builtIn);
     if (list !== undefined && chained === undefined) return { list, ranges };
-    if (name === "" || ranges.length === 0)
-      throw new RuntimeError("UNKNOWN", name === "" ? "cni plugin not initialized" : "no pod CIDR was set");
+    if (!this.hasBuiltIn) throw new RuntimeError("UNKNOWN", "cni plugin not initialized");
+    if (ranges.length === 0) throw new RuntimeError("UNKNOWN", "no pod CIDR was set");
     return list && chained?.length ? { list: { ...list, plugins: chained }, ranges, isChained: true } : undefined;
   }
 
@@ -78,7 +82,7 @@ export class NetworkConfigurations {
     return describeSecondNetwork({
       chosen: { path, text: attempt(() => readFileSync(path, "utf8")) ?? "" },
       installed: listIn(nodeDirectory),
-      builtIn: name === "" ? undefined : { name, path: this.#builtInPath },
+      builtIn: this.hasBuiltIn ? { name, path: this.#builtInPath } : undefined,
     });
   }
 

@@ -62,7 +62,8 @@ export class Sandboxes {
     private readonly environment: Environment,
     private readonly onPauseExit: (sandboxID: string) => void,
   ) {
-    this.#hostPorts = new HostPortRules(this.records, environment.logger);
+    // Without the built-in network, only a plugin maps host ports, as with containerd.
+    this.#hostPorts = new HostPortRules(environment.networks.hasBuiltIn ? this.records : new Map(), environment.logger);
     mkdirSync(networkPinsDirectory(environment.layout), { recursive: true });
   }
 
