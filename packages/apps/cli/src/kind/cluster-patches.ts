@@ -38,6 +38,8 @@ const ofCluster = settingsPattern(
   "networking.dnsDomain=cluster.local",
   "apiServer.(timeoutForControlPlane=.*|certSANs=(localhost|127.0.0.1))",
   "imageRepository=registry.k8s.io",
+  // Cluster DNS follows the CoreDNS of the supported Kubernetes versions, which is 1.12 or later.
+  "dns.imageTag=v1.(1[2-9]|[2-9]\\d).\\d+",
   "certificatesDir=/etc/kubernetes/pki",
 );
 const ofProxy = settingsPattern(

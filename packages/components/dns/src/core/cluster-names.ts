@@ -11,6 +11,8 @@ export interface ClusterView {
   hasNamespace(name: string): boolean;
   serviceByClusterIP(ip: string): corev1.Service | undefined;
   slicesByAddress(ip: string): readonly discoveryv1.EndpointSlice[];
+  /** Only for imported Services, where the name of an endpoint also has that of its cluster. */
+  clusterOf?(slice: discoveryv1.EndpointSlice): string;
 }
 
 /** An address with its name, once for each port. */
@@ -64,14 +66,17 @@ function findService(labels: readonly string[], namespace: string, view: Cluster
   if (spec === undefined || before.length > 2) return undefined;
   if (spec.type === "ExternalName") return before.length === 0 ? externalName(spec.externalName ?? "") : undefined;
   const suffix = `${serviceName}.${namespace}.svc.${domain}`;
+  const namesEndpoint =
+    before.length === 1 || (view.clusterOf !== undefined && before.length === 2 && !before.some((label) => label.startsWith("_")));
+  const suffixOf = (slice: discoveryv1.EndpointSlice): string => [view.clusterOf?.(slice), suffix].filter(Boolean).join(".");
   const targets =
-    spec.clusterIP === "None" || before.length === 1
-      ? view.slices(namespace, serviceName).flatMap((slice) => endpointTargets(slice, suffix))
+    spec.clusterIP === "None" || namesEndpoint
+      ? view.slices(namespace, serviceName).flatMap((slice) => endpointTargets(slice, suffixOf(slice)))
       : (spec.ports ?? []).flatMap((port) => (spec.clusterIPs ?? [spec.clusterIP ?? ""]).map((ip) => ({ ip, name: suffix, port })));
   const [protocol, portName] = before.map((label) => label.replace(/^_/, ""));
   return recordsOf(
     targets.filter(({ name, port }) => {
-      if (before.length < 2) return before.length === 0 || name === `${before[0]}.${suffix}`;
+      if (namesEndpoint) return name === [...before.toReversed(), suffix].join(".");
       return (!portName || portName === port.name) && (!protocol || protocol === (port.protocol ?? "TCP").toLowerCase());
     }),
   );

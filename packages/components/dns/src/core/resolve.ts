@@ -19,7 +19,8 @@ export interface Question {
 
 export interface Sources {
   readonly blocks: readonly ServerBlock[];
-  readonly cluster: (question: Question) => Answer;
+  /** With `importZone`, from the ServiceImports. */
+  readonly cluster: (question: Question, importZone?: string) => Answer;
 }
 
 /** Either the reply, or the question that servers outside must answer first. */
@@ -85,12 +86,21 @@ function throughCache(reply: Reply, caching: Caching | undefined): Reply {
 }
 
 /** Undefined: the next plugin gets the query. */
-function askCluster(question: Question, { zones, fallthrough, disabledZone, ttl }: Kubernetes, sources: Sources): Answer | undefined {
+function askCluster(
+  question: Question,
+  { zones, fallthrough, disabledZone, ttl, multicluster }: Kubernetes,
+  sources: Sources,
+): Answer | undefined {
   const name = normalizeName(question.name);
   const isIn = (some: readonly string[]): boolean => some.some((zone) => isInZone(name, zone));
   if (zones.length > 0 && isIn(reverseZones) && !isIn(zones)) return undefined;
   const isDisabled = disabledZone !== undefined && isInZone(name, disabledZone);
-  const found = isDisabled ? missing : sources.cluster(question);
+  const found = isDisabled
+    ? missing
+    : sources.cluster(
+        question,
+        multicluster?.find((zone) => isInZone(name, zone)),
+      );
   const withTTL = (records: readonly DNSRecord[]): DNSRecord[] =>
     records.map((record) => (record.type === "SOA" ? { ...record, ttl, data: { ...record.data, minimum: ttl } } : { ...record, ttl }));
   const isMissing = found.rcode === "NXDOMAIN" && found.answers.length === 0;

@@ -18,7 +18,7 @@ import { rotateInMessage } from "../core/raw-message.js";
 import { type Question, resolve } from "../core/resolve.js";
 import type { Reply } from "../core/respond.js";
 import { type DNSOptions, describeLoops, dnsFlags, parseResolvConf, parseUpstreams, validateDNSOptions } from "../options.js";
-import { createClusterView } from "./cluster-view.js";
+import { createClusterView, createImportView } from "./cluster-view.js";
 import { followConfigMap } from "./config-map.js";
 import { DNSServer, type Query } from "./dns-server.js";
 import { followHostsFile } from "./hosts-file.js";
@@ -37,6 +37,8 @@ async function start(options: DNSOptions, context: ComponentContext): Promise<Ru
     serial = Math.max(serial + 1, Math.floor(clock.wallMs() / 1_000));
   };
   const view = createClusterView(informers, onChange);
+  const importInformers = new InformerFactory({ client, clock, random, logger });
+  const imported = createImportView(view, informers, importInformers, onChange);
   const registers = [metrics];
   const requests = new Counter({
     name: "coredns_dns_requests_total",
@@ -54,12 +56,16 @@ async function start(options: DNSOptions, context: ComponentContext): Promise<Ru
   const upstreams = await readUpstreams(options);
   const outside = new OutsideAnswers(upstreams, view, () => clock.monotonicMs());
   const hosts = followHostsFile(options.hostsFile, options.hosts);
-  const cluster = (question: Question): Answer => answerQuestion(question, view, options.clusterDomain, serial, hosts());
+  const cluster = (question: Question, importZone?: string): Answer =>
+    importZone === undefined
+      ? answerQuestion(question, view, options.clusterDomain, serial, hosts())
+      : answerQuestion(question, imported, importZone.replace(/\.$/, ""), serial);
   const sources = { blocks: defaultBlocks, cluster };
   const events = options.configMap === "" ? undefined : new EventSink({ client, clock, random, logger });
   if (events !== undefined)
     followConfigMap(options, { informers, recorder: events.recorder("coredns"), logger }, (blocks) => {
       sources.blocks = blocks;
+      if (blocks.some(({ kubernetes }) => kubernetes?.multicluster !== undefined)) importInformers.start();
       onChange();
     });
 
@@ -93,7 +99,7 @@ async function start(options: DNSOptions, context: ComponentContext): Promise<Ru
     close: async () => {
       outside.close();
       await server.close();
-      await informers.close();
+      await Promise.all([informers.close(), importInformers.close()]);
       await events?.close();
       await client.close();
       await Promise.all(healthServers.map((one) => one.close()));

@@ -157,3 +157,30 @@ it.each([
   ["rewrite name regex a.test {1}.b.test", "uses more groups"],
   ["rewrite name suffix .a .b answer auto answer name b a", "excludes answer name"],
 ])("rejects %j, as CoreDNS does", (line, text) => expect(() => ask(corefileOf(line), "a.test")).toThrow(text));
+
+describe("multicluster", () => {
+  const text = (zones: string) => `.:53 {\nkubernetes cluster.local ${zones} {\nmulticluster clusterset.local\n}\n}`;
+  const imported: ClusterView = {
+    ...view,
+    service: (_, name) => ({ web: { spec: { clusterIPs: ["10.96.0.9"], ports } }, db: { spec: { clusterIP: "None" } } })[name],
+    clusterOf: () => "west",
+  };
+
+  it.each([
+    ["web.default.svc.cluster.local", "A", "NOERROR, web.default.svc.cluster.local 5 10.96.0.7"],
+    ["web.default.svc.clusterset.local", "A", "NOERROR, web.default.svc.clusterset.local 5 10.96.0.9"],
+    ["db.default.svc.clusterset.local", "A", "NOERROR, db.default.svc.clusterset.local 5 10.244.0.2"],
+    ["10-244-0-2.west.db.default.svc.clusterset.local", "A", expect.stringMatching(/^NOERROR, .* 10.244.0.2$/)],
+    ["10-244-0-2.east.db.default.svc.clusterset.local", "A", "NXDOMAIN"],
+    ["10-244-0-2.db.default.svc.clusterset.local", "A", "NXDOMAIN"],
+    ["_dns._udp.web.default.svc.clusterset.local", "SRV", expect.stringMatching(/^NOERROR, _dns/)],
+    ["alias.default.svc.clusterset.local", "A", "NXDOMAIN"],
+  ])("answers %s", (name, type, expected) => {
+    const { blocks, refused } = parseCorefile(text("clusterset.local"), "cluster.local");
+    const cluster = (question: { name: string; type: string }, zone?: string) =>
+      answerQuestion(question, zone ? imported : view, zone?.slice(0, -1) ?? "cluster.local", 1);
+    expect([summary(resolve({ name, type }, { blocks, cluster })), refused]).toEqual([expected, []]);
+  });
+
+  it("needs its zone among those of the plugin", () => expect(() => parseCorefile(text(""), "cluster.local")).toThrow("must be a zone"));
+});
