@@ -4,11 +4,12 @@
 //     balancers, and a public address for each other host. The rest of the subnet is private, and the same in all clusters.
 // S2. Nothing with a private sender leaves a cluster, not even ARP.
 // S3. Two clusters route each other's pods and Services only while each names the other.
+
 import { hostAddressAt, labRanges } from "@lenj/base";
-import type { PodRoutes } from "../backends/namespaces/network/drivers/pod-route-table.js";
 import { addressIPv6Of, addressPlan, groupNodeAddress, nodeAddress, ordinals } from "../topology/addresses.js";
 import type { KindCluster, LabConfig } from "../topology/config.js";
 import { overlaps, rangesOf } from "../topology/ranges.js";
+import type { PodRoutes } from "../topology/spec.js";
 
 export type ClusterConfig = LabConfig & { readonly kind: KindCluster };
 

@@ -1,6 +1,5 @@
 // The configuration of a lab. Everything else about the lab follows from it, so `up` after a crash starts the same cluster again. Pure.
 import type { ClockSpeed } from "@lenj/base";
-import type { GroupNode } from "./group-nodes.js";
 import type { PublishedPort } from "./published-port.js";
 
 /** What the user chose, plus what was decided once at the first `up`. Kept in <state>/lab.json. */
@@ -112,6 +111,13 @@ export interface Upstream {
   readonly etcdVersion: string;
   /** Absolute paths, by kind of component. */
   readonly binaries: Readonly<Record<string, string>>;
+}
+
+/** One that a lab has now. */
+export interface GroupNode {
+  readonly name: string;
+  readonly group: string;
+  readonly address: string;
 }
 
 export interface KindCluster {

@@ -1,4 +1,5 @@
-import { type GroupNode, keptNodes, kubeletArgsOf, planGroupNode, realGroupsOf, realGroupsProblem } from "./group-nodes.js";
+import type { GroupNode } from "./config.js";
+import { keptNodes, kubeletArgsOf, planGroupNode, realGroupsOf, realGroupsProblem } from "./group-nodes.js";
 
 const groups = realGroupsOf(["work,kind=real,max=2,pods=20,label:disk=ssd,taint:big=yes:NoSchedule", "small,max=5"]);
 const node = (n: number, group = "work"): GroupNode => ({ name: `${group}-${n}`, group, address: `10.200.4.${n}` });

@@ -2,13 +2,7 @@
 
 import { labelsOf, type NodeGroup, parseNodeGroup, sizeOf } from "@lenj/node-autoscaler/groups";
 import { groupNodeAddress } from "./addresses.js";
-
-/** One that a lab has now. */
-export interface GroupNode {
-  readonly name: string;
-  readonly group: string;
-  readonly address: string;
-}
+import type { GroupNode } from "./config.js";
 
 export interface HostCapacity {
   readonly cpus: number;

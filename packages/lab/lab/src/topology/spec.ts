@@ -50,5 +50,8 @@ export interface Topology {
   readonly processes: readonly ProcessSpec[];
 }
 
+/** A node's IPv4 address, by destination: a range, or the address of one pod. */
+export type PodRoutes = ReadonlyMap<string, string>;
+
 /** Stands for the lab's own address, from which the supervisor, the ingress, load balancers and experiments send. */
 export const labHost = "lab";

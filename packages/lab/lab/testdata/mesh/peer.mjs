@@ -42,6 +42,6 @@ function resolve(name) {
 }
 
 process.on("message", ({ path, isKept, name }) =>
-  (name ? resolve(name) : get(path, isKept ? kept : fresh)).catch(({ code }) => code).then((result) => process.send(result)),
+  void (name ? resolve(name) : get(path, isKept ? kept : fresh)).catch(({ code }) => code).then((result) => process.send(result)),
 );
 process.send("ready");

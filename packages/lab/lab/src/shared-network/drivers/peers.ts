@@ -3,12 +3,13 @@
 // Owns:  the hosts behind which they are, the routes to them, and the file of names that cluster DNS reads.
 // P1. A peer is a host of this lab for as long as its supervisor responds, so faults can name it.
 // P2. Routes and names follow from the peers' lab.json and their routes to pods. Every change applies all of them again.
+
 import { renameSync, writeFileSync } from "node:fs";
 import { attempt, KeyedLock, messageOf } from "@lenj/base";
 import { untilAborted } from "../../api/drivers/grpc-serving.js";
 import { LabChannel, supervisorMethods } from "../../api/drivers/lab-channel.js";
 import type { SupervisorHandlers } from "../../api/drivers/lab-server.js";
-import { type PodRoutes, PodRouteTable } from "../../backends/namespaces/network/drivers/pod-route-table.js";
+import { PodRouteTable } from "../../backends/namespaces/network/drivers/pod-route-table.js";
 import type { LabSupervisor } from "../../backends/supervision/drivers/lab-supervisor.js";
 import { run } from "../../host/drivers/run.js";
 import { readKindNetwork, watchKindNetwork } from "../../state/drivers/kind-network.js";
@@ -16,7 +17,7 @@ import { readLab } from "../../state/drivers/lab-state.js";
 import { addressPlan } from "../../topology/addresses.js";
 import { hostsFileOf } from "../../topology/config.js";
 import { nodesOf } from "../../topology/nodes.js";
-import type { Host } from "../../topology/spec.js";
+import type { Host, PodRoutes } from "../../topology/spec.js";
 import {
   areConnected,
   type ClusterConfig,

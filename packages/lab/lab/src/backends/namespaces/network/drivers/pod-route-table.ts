@@ -1,10 +1,9 @@
 // Routes to pods through their nodes. By those of the lab's bridge, the control plane, the ingress proxy and experiments reach them.
+
 import { KeyedLock } from "@lenj/base";
 import { run } from "../../../../host/drivers/run.js";
+import type { PodRoutes } from "../../../../topology/spec.js";
 import { inFamilyOf } from "../address-lines.js";
-
-/** A node's IPv4 address, by destination: a range, or the address of one pod. */
-export type PodRoutes = ReadonlyMap<string, string>;
 
 export interface PodRouteOptions {
   /** Default: the bridge's. */

@@ -3,13 +3,15 @@
 // Owns:  `groupNodes` of the lab's configuration, and the routes to these nodes' pods.
 // G1. A node is in lab.json for as long as it runs: the next start has it again, with its pods.
 // G2. One change at a time, and none before the lab is ready: a start waits for the nodes that it began with.
+
 import { type Clock, delay } from "@lenj/base";
 import { type ApiClient, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { updateLab } from "../../../../state/drivers/lab-state.js";
 import { issueNodeCredentials } from "../../../../state/drivers/pki.js";
 import { clusterAddress } from "../../../../topology/addresses.js";
-import { type GroupNode, planGroupNode, realGroupsOf } from "../../../../topology/group-nodes.js";
+import type { GroupNode } from "../../../../topology/config.js";
+import { planGroupNode, realGroupsOf } from "../../../../topology/group-nodes.js";
 import type { Supervisor } from "../../drivers/supervisor.js";
 
 const pollMs = 500;
