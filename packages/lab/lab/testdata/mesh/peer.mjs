@@ -4,15 +4,17 @@ import { Resolver } from "node:dns/promises";
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import http from "node:http";
+import http2 from "node:http2";
 import https from "node:https";
 import { text } from "node:stream/consumers";
 
-const [own, other, file] = process.argv.slice(2);
+const [version, own, other, file] = process.argv.slice(2);
 const pem = file && readFileSync(file);
 const web = pem ? https : http;
 const [fresh, kept] = [false, true].map((keepAlive) => new web.Agent({ keepAlive, ca: pem, checkServerIdentity: () => {} }));
 
-const server = web.createServer({ key: pem, cert: pem, keepAliveTimeout: 0 }, (request, response) =>
+const createServer = version === "1" ? web.createServer : pem ? http2.createSecureServer : http2.createServer;
+const server = createServer({ key: pem, cert: pem, keepAliveTimeout: 0 }, (request, response) =>
   response.end(request.socket.remoteAddress),
 );
 await once(server.listen(8080, own), "listening");
@@ -35,6 +37,17 @@ async function get(path, agent) {
   return `${response.statusCode} ${await text(response)}${request.reusedSocket ? " again" : ""}`;
 }
 
+let session;
+async function getOverHTTP2(path, agent) {
+  const isReused = agent === kept && session?.closed === false;
+  const used = isReused ? session : http2.connect(`${pem ? "https" : "http"}://${other}:8080`, { ca: pem, checkServerIdentity: () => {} });
+  if (agent === kept) session = used;
+  const stream = used.request({ ":path": path }, { signal: AbortSignal.timeout(10_000) });
+  const [headers] = await once(stream, "response");
+  if (agent !== kept) used.close();
+  return `${headers[":status"]} ${await text(stream)}${isReused ? " again" : ""}`;
+}
+
 function resolve(name) {
   const resolver = new Resolver({ tries: 1, timeout: 10_000 });
   resolver.setServers([other]);
@@ -42,6 +55,8 @@ function resolve(name) {
 }
 
 process.on("message", ({ path, isKept, name }) =>
-  void (name ? resolve(name) : get(path, isKept ? kept : fresh)).catch(({ code }) => code).then((result) => process.send(result)),
+  (name ? resolve(name) : (version === "1" ? get : getOverHTTP2)(path, isKept ? kept : fresh))
+    .catch(({ code }) => code)
+    .then((result) => process.send(result)),
 );
 process.send("ready");

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 
-const { intercept, rules, source, isLate } = JSON.parse(process.argv[2]);
+const { intercept, rules, source, isLate = false, version = "1" } = JSON.parse(process.argv[2]);
 const [peer, sidecar] = ["peer.mjs", "sidecar.py"].map((name) => fileURLToPath(new URL(name, import.meta.url)));
 const [pod, far, pem] = ["10.9.0.1", "10.9.0.2", "/run/mesh.pem"];
 const shell = (script) => execSync(`set -e; ${script}`);
@@ -15,7 +15,7 @@ shell(`mount -t tmpfs tmpfs /run; ip netns add far; ip link add eth0 type veth p
   ip -n far link set eth0 up; openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=mesh -keyout - >${pem} 2>/dev/null`);
 
 async function startPeer(args, options) {
-  const child = fork(peer, args, options);
+  const child = fork(peer, [version, ...args], options);
   await once(child, "message");
   return async (command) => {
     child.send(command);
@@ -56,6 +56,7 @@ const dnsHitsBefore = await setDNS(dnsFault);
 seen.spared = await askBoth("/");
 seen.hit = await askBoth("/hit");
 seen.open = await askBoth("/hit", true);
+seen.next = await askBoth("/hit", true);
 seen.names = await lookUp();
 seen.hits = [await setHTTP(), (await setDNS()) - dnsHitsBefore];
 seen.after = [...(await askBoth("/hit")), ...(await askBoth("/hit", true)), ...(await lookUp())];

@@ -15,6 +15,8 @@ SOURCE, PEM = sys.argv[1:]
 AS_SERVER, AS_CLIENT = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER), ssl.create_default_context(cafile=PEM)
 AS_SERVER.load_cert_chain(PEM)
 AS_CLIENT.check_hostname = False
+for context in AS_SERVER, AS_CLIENT:
+    context.set_alpn_protocols(["h2", "http/1.1"])
 
 
 def stream_socket() -> socket.socket:

@@ -33,8 +33,8 @@ const transparentOutgoing = `; ip rule add fwmark 1338 lookup 133
   nft add rule ip mesh out oif eth0 meta skgid != 1337 tcp dport 8080 meta mark set 1338
   iptables-nft -t nat -A OUTPUT -p udp --dport 53 -m owner ! --gid-owner 1337 -j REDIRECT --to-ports 15053`;
 
-const observe = async (rules: string, source: string, isLate = false): Promise<unknown> => {
-  const settings = JSON.stringify({ intercept: programFile("lab/dist/bin/intercept.js"), rules, source, isLate });
+const observe = async (rules: string, source: string, more: { isLate?: boolean; version?: "2" } = {}): Promise<unknown> => {
+  const settings = JSON.stringify({ intercept: programFile("lab/dist/bin/intercept.js"), rules, source, ...more });
   return JSON.parse(
     await run("unshare", ["--net", "--mount", "--pid", "--kill-child", "--mount-proc", process.execPath, scenario, settings]),
   );
@@ -49,8 +49,9 @@ function expected(sidecar: string, open = [503, 503]): unknown {
     spared: fine,
     hit: both([503, 503]),
     open: again(both(open)),
+    next: again(both(open)),
     names: ["192.0.2.99", "ESERVFAIL"],
-    hits: [2 + open.filter((code) => code === 503).length, 1],
+    hits: [2 + 2 * open.filter((code) => code === 503).length, 1],
     after: [...fine, ...again(fine), "192.0.2.99", "192.0.2.99"],
   };
 }
@@ -70,8 +71,16 @@ describeNeeding(["root", "ip", "nft", "iptables", "openssl", "python"], "HTTP an
     expect(await observe(transparent + transparentOutgoing, "client-address")).toEqual(expected("10.9.0.2", [503, 200]));
   }, 120_000);
 
+  it("answer a request on an open HTTP/2 connection through it, and hit the next one", async () => {
+    expect(await observe(redirect("iptables-nft"), "own-address", { version: "2" })).toMatchObject({
+      hit: ["503 10.9.0.1", "503 10.9.0.1"],
+      open: ["200 10.9.0.1 again", "200 10.9.0.1 again"],
+      next: ["503 10.9.0.1", "503 10.9.0.1"],
+    });
+  }, 120_000);
+
   it("follow a redirection that begins during the fault", async () => {
-    expect(await observe(redirect("iptables-nft"), "own-address", true)).toEqual(expected("10.9.0.1"));
+    expect(await observe(redirect("iptables-nft"), "own-address", { isLate: true })).toEqual(expected("10.9.0.1"));
   }, 120_000);
 
   it("leave the outgoing connections of a user alone whom the pod redirects, if it does not redirect the proxy's", async () => {
