@@ -17,7 +17,7 @@ import { forgetFlows, listFlows } from "@lenj/syscalls/flows";
 import { serveDNS } from "../backends/faults/http-and-dns/drivers/dns-proxy.js";
 import { serveHTTP } from "../backends/faults/http-and-dns/drivers/http-proxy.js";
 import type { Counted } from "../backends/faults/http-and-dns/drivers/message-faults.js";
-import { ownOwner, probeOwners } from "../backends/faults/http-and-dns/drivers/probe-owners.js";
+import { probeOwners } from "../backends/faults/http-and-dns/drivers/probe-owners.js";
 import { ProxySockets } from "../backends/faults/http-and-dns/drivers/sockets.js";
 import { takeOverConnections } from "../backends/faults/http-and-dns/drivers/take-over.js";
 import {
@@ -67,7 +67,7 @@ async function startRedirecting(ports: ProxyPorts, exceptions: string): Promise<
 }
 
 async function observeSidecar(): Promise<void> {
-  await runNft([], sidecarRules(table, sockets.port, sockets.sourcePorts, ownOwner));
+  await runNft([], sidecarRules(table, sockets.port, sockets.sourcePorts));
   await probeOwners(table, sockets, addressPlan.address, type === "dns-fault");
 }
 

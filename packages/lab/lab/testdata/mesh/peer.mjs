@@ -54,9 +54,9 @@ function resolve(name) {
   return resolver.resolve4(name).then(String);
 }
 
-process.on("message", ({ path, isKept, name }) =>
-  (name ? resolve(name) : (version === "1" ? get : getOverHTTP2)(path, isKept ? kept : fresh))
+process.on("message", ({ path, isKept, name }) => {
+  void (name ? resolve(name) : (version === "1" ? get : getOverHTTP2)(path, isKept ? kept : fresh))
     .catch(({ code }) => code)
-    .then((result) => process.send(result)),
-);
+    .then((result) => process.send(result));
+});
 process.send("ready");

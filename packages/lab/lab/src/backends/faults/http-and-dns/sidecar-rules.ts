@@ -9,11 +9,6 @@
 
 export type PortRange = readonly [first: number, last: number];
 
-export interface Owner {
-  readonly uid: number;
-  readonly gid: number;
-}
-
 /** All that a pod's rules can know of a socket, apart from its cgroup. */
 const owner = "meta l4proto . meta skuid . meta skgid . meta mark";
 
@@ -32,13 +27,13 @@ export const spareOtherOwners = `meta l4proto @relayed ${owner} != @redirected r
  * The set `redirected` has the owners whose connections to the port the pod has redirected. `relayed` has a protocol once the proxy is one of
  * them, and `sidecar` once the pod has redirected anything in either direction.
  */
-export const sidecarRules = (table: string, port: number, own: PortRange, { uid, gid }: Owner): string => `table inet ${table} {
+export const sidecarRules = (table: string, port: number, own: PortRange): string => `table inet ${table} {
     set redirected { typeof ${owner}; flags dynamic; size 65535; }
     set relayed { typeof meta l4proto; flags dynamic; size 2; }
     set sidecar { typeof meta l4proto; flags dynamic; size 2; }
     chain note-owner {
       add @redirected { ${owner} } add @sidecar { meta l4proto }
-      meta skuid ${uid} meta skgid ${gid} th sport ${own.join("-")} add @relayed { meta l4proto }
+      th sport ${own.join("-")} add @relayed { meta l4proto }
     }
     chain probes {}
     chain observe-outgoing {
@@ -61,6 +56,6 @@ export const observeTransparentSockets = (table: string): string =>
   `add rule inet ${table} observe-incoming iifname != lo meta l4proto tcp socket transparent 1 add @sidecar { meta l4proto }\n`;
 
 /** A probe shows what the pod's rules do with it, and then goes nowhere. */
-export const dropProbes = (table: string, sourcePort: number): string =>
-  `add rule inet ${table} probes ct state new meta l4proto { tcp, udp } th sport ${sourcePort} drop\n`;
+export const dropProbes = (table: string, sourcePorts: readonly number[]): string =>
+  `add rule inet ${table} probes ct state new meta l4proto { tcp, udp } th sport { ${sourcePorts.join()} } drop\n`;
 export const endProbes = (table: string): string => `flush chain inet ${table} probes\n`;

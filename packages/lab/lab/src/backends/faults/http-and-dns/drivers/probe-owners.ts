@@ -5,10 +5,15 @@ import { connect, isIPv4, isIPv6 } from "node:net";
 import { setImmediate } from "node:timers/promises";
 import { attempt } from "@lenj/base";
 import { runNft } from "../../pods/drivers/nft.js";
-import { dropProbes, endProbes, type Owner } from "../sidecar-rules.js";
+import { dropProbes, endProbes } from "../sidecar-rules.js";
 import type { ProxySockets } from "./sockets.js";
 
-export const ownOwner: Owner = { uid: process.geteuid?.() ?? 0, gid: process.getegid?.() ?? 0 };
+interface Owner {
+  readonly uid: number;
+  readonly gid: number;
+}
+
+const ownOwner: Owner = { uid: process.geteuid?.() ?? 0, gid: process.getegid?.() ?? 0 };
 
 const isShared = (pid: string, namespace: string): boolean =>
   attempt(() => readlinkSync(`/proc/${pid}/ns/${namespace}`)) === readlinkSync(`/proc/self/ns/${namespace}`);
@@ -42,9 +47,11 @@ async function sendFirstPackets(host: string, port: number, localPort: number, h
 /** `host` is any address outside the pod. This process must do nothing else meanwhile, because it changes its user. */
 export async function probeOwners(table: string, sockets: ProxySockets, host: string, hasDatagrams: boolean): Promise<void> {
   const { owners, nameServers } = observePod();
-  const localPort = await sockets.findFreePort();
-  await runNft([], dropProbes(table, localPort));
+  // The rules know the proxy by its source port, because its IDs have no meaning in a pod with a user namespace.
+  const [ownPort, usersPort] = [await sockets.findFreePort(), await sockets.findFreePort("ephemeral")];
+  await runNft([], dropProbes(table, [ownPort, usersPort]));
   for (const { uid, gid } of owners) {
+    const localPort = uid === ownOwner.uid && gid === ownOwner.gid ? ownPort : usersPort;
     process.setegid?.(gid);
     process.seteuid?.(uid);
     for (const to of [host, ...nameServers]) await sendFirstPackets(to, sockets.port, localPort, hasDatagrams);

@@ -1,7 +1,7 @@
 // The sockets of an intercepting proxy: those that accept redirected traffic, and those that lead to its original destination.
 import { createSocket, type Socket as DatagramSocket } from "node:dgram";
 import { once } from "node:events";
-import { connect, createServer, isIPv6, type Server, type Socket } from "node:net";
+import { type AddressInfo, connect, createServer, isIPv6, type Server, type Socket } from "node:net";
 import type { PortRange } from "../sidecar-rules.js";
 
 const bindAttemptsMax = 64;
@@ -59,9 +59,10 @@ export class ProxySockets {
     });
   }
 
-  async findFreePort(): Promise<number> {
+  async findFreePort(range: "own" | "ephemeral" = "own"): Promise<number> {
     const server = createServer();
-    const port = await this.#listen(server);
+    await (range === "own" ? this.#listen(server) : once(server.listen(0), "listening"));
+    const { port } = server.address() as AddressInfo;
     await once(server.close(), "close");
     return port;
   }
