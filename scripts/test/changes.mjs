@@ -27,7 +27,7 @@ export const subjects = {
   "lab/chaos-mesh": /^chaos-mesh/,
   "lab/images": /^images/,
   "lab/lab":
-    /fault|^(compose|earlier-state|egress|every-process|failures|fallback|hardships|kind-network|lab|power|process-backend|readiness|rootless|same-lab|supervisor|two-machines|upstream)/,
+    /fault|^(compose|earlier-state|egress|every-process|failures|fallback|hardships|kind-network|kind-settings|lab|power|process-backend|readiness|rootless|same-lab|supervisor|two-machines|upstream)/,
   "lab/virtual-lab": /^(course.*\.int|playground)/,
   "lib/consistency": /^(chaos-examples|experiment-tools)/,
   "lib/grpc": /^grpc/,

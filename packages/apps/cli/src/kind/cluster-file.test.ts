@@ -64,6 +64,11 @@ it("lets the flags override the file", () =>
     kubernetesVersion: "1.37",
   }));
 
+it.each(["docker.io/kindest/node", "mirror:5000/node:v1.36.0"])("knows the version of kind's image %s by its digest", (name) => {
+  const image = `${name}@sha256:07b2536e30b803ed61d1677a79df6115f798ce64c80f9e22f6ed45afd09323c0`;
+  expect(convert("", { image })).toMatchObject({ flags: { kubernetesVersion: "1.35" }, refused: [] });
+});
+
 it("serves another address of the API server by a port mapping", () =>
   expect(convert("networking: { apiServerAddress: '::', apiServerPort: 7443 }").flags).toMatchObject({
     port: 0,
@@ -131,6 +136,23 @@ const patched = (patch: string): string => `kubeadmConfigPatches: [${JSON.string
 const containerd = (toml: string): string => `containerdConfigPatches: [${JSON.stringify(toml)}]`;
 const cri = 'plugins."io.containerd.grpc.v1.cri"';
 
+it("takes the cluster's domain from a patch, also for the API server's certificate", () =>
+  expect(convert(patched("kind: ClusterConfiguration, networking: { dnsDomain: corp.test }"))).toMatchObject({
+    flags: { kind: { dnsDomain: "corp.test", certSANs: ["kubernetes.default.svc.corp.test"] } },
+    refused: [],
+  }));
+
+it("keeps a store's data on the host if its node has that directory in a mount", () => {
+  const node = (path: string): string => `{ extraMounts: [{ hostPath: /host, containerPath: ${path} }] }`;
+  const nodes = `nodes: [${node("/var/lib/etcd/")}, ${node("/data")}, {}]`;
+  expect(argsOf(nodes)).toEqual({ "store-1": ["--data-dir=/host"], refused: [] });
+  expect(argsOf(`${nodes}\n${patched("kind: ClusterConfiguration, etcd: { local: { dataDir: /data/etcd } }")}`)).toEqual({
+    "store-1": [],
+    "store-2": ["--data-dir=/host/etcd"],
+    refused: [],
+  });
+});
+
 it("refuses all settings that it cannot honour at once", () =>
   expect(
     convert(`
@@ -145,6 +167,7 @@ nodes: [{ extraPortMappings: [{ containerPort: 9, protocol: SCTP }], extraMounts
 
 it.each([
   ["nodes: [{ image: kindest/node:v1.29.0 }]", "nodes[0].image: Lenj emulates Kubernetes 1.33 to 1.37"],
+  ["nodes: [{ image: 'kindest/node@sha256:1234' }]", "sha256:1234 names none"],
   ["nodes: [{ image: my-node }]", "my-node names none"],
   ["nodes: [{ image: n:v1.33.0 }, { role: worker, image: n:v1.34.0 }]", "1.33 and 1.34"],
   ["nodes: [{ image: n:v1.33.0 }, { role: worker }]", "1.33 and 1.36"],
@@ -153,7 +176,6 @@ it.each([
   ["networking: { kubeProxyMode: ipvs }", "networking.kubeProxyMode"],
   ["networking: { dnsSearch: [] }", "networking.dnsSearch"],
   [patched("kind: InitConfiguration, skipPhases: [preflight, addon/coredns]"), "skipPhases[1]"],
-  [patched("kind: ClusterConfiguration, networking: { dnsDomain: corp.test }"), "networking.dnsDomain"],
   [patched("kind: ClusterConfiguration, apiServer: { extraArgs: [{ name: unknown, value: a }] }"), "extraArgs[0] (unknown)"],
   [patched("kind: ClusterConfiguration, apiServer: { extraVolumes: [{ hostPath: /a, mountPath: /etc/hosts }] }"), "mountPath"],
   [patched("kind: ClusterConfiguration, apiVersion: kubeadm.k8s.io/v1beta4, scheduler: { extraArgs: { v: '4' } }"), "extraArgs.v"],
@@ -220,8 +242,10 @@ nodes: [{ labels: { a: b }, ${patched("kind: InitConfiguration, nodeRegistration
 
 it.each([
   ["/var/local-path-provisioner", 0],
-  ["/var/lib/etcd/", 1],
-  ["/var/lib/kubelet/config.json", 1],
+  ["/var/lib/etcd/", 0],
+  ["/var/lib/etcd/member", 1],
+  ["/var/lib/kubelet/config.json", 0],
+  ["/root/.docker/config.json", 1],
   ["/etc/kubernetes/pki/ca.key", 1],
   ["/etc/kubernetes/pki/dex.crt", 0],
   ["/etc/kubernetes/manifests", 0],
@@ -238,6 +262,7 @@ it.each([
   ["name: Big", "'Big' is not a valid cluster name"],
   [`name: ${"a".repeat(50)}`, "at most 63 characters"],
   ["nodes: [{ role: worker }]", "must have at least one control-plane node"],
+  [patched("kind: ClusterConfiguration, networking: { dnsDomain: Corp_ }"), "networking.dnsDomain must be a domain name"],
   ["nodes: 3", "nodes must be a list"],
   ["nodes: [worker]", "nodes[0] must be a mapping"],
   ["nodes: [{ lables: }]", 'unknown field nodes[0].lables. Did you mean "labels"?'],

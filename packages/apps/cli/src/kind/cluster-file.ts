@@ -12,7 +12,7 @@ import { convertImages, convertNodes, readNodes } from "./cluster-nodes.js";
 import { convertClusterPatches, type PatchSettings } from "./cluster-patches.js";
 import { checkClusterShape } from "./cluster-shape.js";
 import { convertContainerdPatches } from "./containerd-patches.js";
-import { convertNetworking, convertPortMappings, type HostListener } from "./networking.js";
+import { convertNetworking, convertPortMappings, type HostListener, isDomainName } from "./networking.js";
 
 export interface ClusterRequest extends ConversionHost {
   /** These two override the file. */
@@ -59,7 +59,11 @@ export function convertClusterFile(text: string | undefined, request: ClusterReq
     controlPlanes,
     ...settings,
     portMappings: [...mapped, ...(isOwnListener ? [] : [api])].map(({ mapping }) => mapping),
-    certSANs: [...settings.certSANs, ...(isOwnListener ? [] : [listenAddress])],
+    certSANs: [
+      ...settings.certSANs,
+      ...(settings.dnsDomain ? [`kubernetes.default.svc.${settings.dnsDomain}`] : []),
+      ...(isOwnListener ? [] : [listenAddress]),
+    ],
     ...(!isOwnListener && { endpoint: `${isIP(listenAddress) === 6 ? `[${listenAddress}]` : listenAddress}:${hostPort}` }),
   };
   const flags = {
@@ -94,6 +98,6 @@ function parseClusterFile(text: string): Mapping {
 }
 
 function checkNodeName(name: string): string {
-  if (name.length <= nodeNameLengthMax && /^[a-z0-9]([a-z0-9-]*[a-z0-9])?(\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*$/.test(name)) return name;
+  if (name.length <= nodeNameLengthMax && isDomainName(name)) return name;
   throw new Error(`the node name ${name} must be a host name of at most ${nodeNameLengthMax} characters. Choose another cluster name.`);
 }

@@ -1,6 +1,6 @@
 // The nodes of a kind configuration: their roles, images, labels and mounts. Pure.
 import { posix } from "node:path";
-import { type Bind, type Conversion, consume } from "../lab-file/conversion.js";
+import { type Bind, type Conversion, consume, sourceOf } from "../lab-file/conversion.js";
 import { describeImage, releaseOfImage } from "../lab-file/node-images.js";
 import { type Mapping, mappingOf, mappingsOf, meaningOf, textOf } from "../lab-file/yaml-values.js";
 
@@ -18,12 +18,13 @@ export interface ClusterNode {
 /** What kind's own programs on a node read or write, and Lenj's do not. Each path ends with a slash. */
 const unusedPaths: readonly (readonly [RegExp, string])[] = [
   [/^\/opt\/local-path-provisioner\//, "volumes are kept in /var/local-path-provisioner"],
-  [/^\/var\/(lib\/((etcd|containerd)\/|$)|$)/, "the store and images are kept in the lab"],
+  [/^\/var\/(lib\/(containerd\/|$)|$)/, "images are kept in the lab"],
+  [/^\/var\/lib\/etcd\/./, "the store has other files than etcd; mount all of /var/lib/etcd"],
   [
     /^\/(etc\/(containerd|ssl\/certs)|usr(\/local)?\/share\/ca-certificates)\//,
     "images are pulled with the host's mirrors and CA certificates",
   ],
-  [/^\/(var\/lib\/kubelet\/config\.json|root\/\.docker)\//, "use imagePullSecrets, or the option registry-login"],
+  [/^\/root\/\.docker\//, "the kubelet reads credentials from /var/lib/kubelet/config.json"],
   [/^\/etc\/resolv\.conf\//, "for pods, name the file in resolvConf of a KubeletConfiguration"],
   [
     /^\/etc\/kubernetes\/(pki\/((front-proxy-)?ca|sa|apiserver)\.\w+\/|pki\/$|[\w-]+\.conf\/|$)/,
@@ -72,7 +73,7 @@ export function convertImages(nodes: readonly ClusterNode[], override: string | 
   return releases[0];
 }
 
-/** Call before the kubeadm patches, whose `node-labels` replace these. */
+/** Call before the kubeadm patches, whose `node-labels` and `dataDir` replace these. */
 export function convertNodes(nodes: readonly ClusterNode[], lab: Conversion): void {
   lab.setControlPlane(nodes.filter(({ isControlPlane }) => isControlPlane).length, "nodes");
   for (const node of nodes) {
@@ -82,6 +83,16 @@ export function convertNodes(nodes: readonly ClusterNode[], lab: Conversion): vo
       consume(addKubeletFlag([node], "node-labels", `${key}=${value ?? ""}`, lab), labels, key);
     }
     convertMounts(node, node.ordinal === 1 ? convertServiceAccountKeys(node, lab) : [], lab);
+  }
+  convertStoreDirectory(nodes, "/var/lib/etcd", lab);
+}
+
+/** Each member of the store keeps its data on the host if its node has `directory` in a mount. Otherwise the data goes with the cluster. */
+export function convertStoreDirectory(nodes: readonly ClusterNode[], directory: string, lab: Conversion): void {
+  for (const { ordinal, binds } of nodes.filter(({ isControlPlane }) => isControlPlane)) {
+    const source = sourceOf(directory, binds);
+    lab.removeFlag(`store-${ordinal}`, "data-dir");
+    if (source !== undefined) lab.addHostFlag(`store-${ordinal}`, "data-dir", source);
   }
 }
 

@@ -5,18 +5,20 @@ import { parseUserFile } from "@lenj/apimachinery/yaml";
 import { messageOf } from "@lenj/base";
 import { type Bind, type Conversion, consume, consumeMatching, settingsPattern, sourceOf } from "../lab-file/conversion.js";
 import { isScalar, type Mapping, mappingOf, mappingsOf, meaningOf, textOf } from "../lab-file/yaml-values.js";
-import { addKubeletFlag, bindOf, type ClusterNode } from "./cluster-nodes.js";
+import { addKubeletFlag, bindOf, type ClusterNode, convertStoreDirectory } from "./cluster-nodes.js";
 import { convertKubeletFields } from "./kubelet-fields.js";
-import { convertSubnets, labProxyModes } from "./networking.js";
+import { convertSubnets, isDomainName, labProxyModes } from "./networking.js";
 
 /** What patches set that is no flag. */
 export interface PatchSettings {
   readonly certSANs: string[];
   storeMetricsPort?: number;
+  dnsDomain?: string;
 }
 
 interface Scope {
   readonly lab: Conversion;
+  readonly all: readonly ClusterNode[];
   /** Those that read the patch. */
   readonly nodes: readonly ClusterNode[];
   readonly isControlPlaneTainted: boolean;
@@ -110,6 +112,7 @@ export function convertClusterPatches(cluster: Mapping, all: readonly ClusterNod
       const argForms = { list: hasArgLists, mapping: !hasArgLists || apiVersion === "" };
       converters[kind]?.(patch, {
         lab,
+        all,
         nodes,
         argForms,
         isControlPlaneTainted,
@@ -213,6 +216,14 @@ function isReadOnly(path: string, volumes: readonly Mapping[]): boolean {
   return sourceOf(path, binds)?.startsWith("true:") === true;
 }
 
+/** Throws Error for a name that kubeadm refuses. */
+function convertDomain(networking: Mapping, settings: PatchSettings): void {
+  const domain = textOf(networking["dnsDomain"]);
+  if (domain !== "" && !isDomainName(domain)) throw new Error(`networking.dnsDomain must be a domain name in lower case, but is ${domain}`);
+  if (domain !== "") settings.dnsDomain = domain;
+  consume(true, networking, "dnsDomain");
+}
+
 function convertControlPlane(patch: Mapping, scope: Scope): void {
   const { lab, onHost, settings } = scope;
   const [apiserver, store] = [mappingOf(patch["apiServer"]), mappingOf(mappingOf(patch["etcd"])["local"])];
@@ -235,12 +246,13 @@ function convertControlPlane(patch: Mapping, scope: Scope): void {
       consume(!implicitPaths.test(textOf(volume["mountPath"])), volume, "mountPath");
     }
   }
-  // Outside a mount, the data goes with the node wherever it is.
-  consume(onHost(textOf(store["dataDir"])) === undefined, store, "dataDir");
+  if (textOf(store["dataDir"]) !== "") convertStoreDirectory(scope.all, textOf(store["dataDir"]), lab);
+  consume(true, store, "dataDir");
   const names = [apiserver["certSANs"] ?? []].flat();
   settings?.certSANs.push(...names.filter(isScalar));
   consume(settings !== undefined && names.every(isScalar), apiserver, "certSANs");
   convertSubnets(mappingOf(patch["networking"]), lab);
+  if (settings !== undefined) convertDomain(mappingOf(patch["networking"]), settings);
   const proxy = mappingOf(patch["proxy"]);
   consume(
     meaningOf(proxy["disabled"]) === false || (meaningOf(proxy["disabled"]) === true && lab.set("service-proxy", false)),

@@ -16,6 +16,9 @@ export const labProxyModes = "(iptables|nftables)?";
 
 const sameAsLab = settingsPattern(`kubeProxyMode=(${labProxyModes}|none)`, "disableDefaultCNI=(true|false)");
 
+export const isDomainName = (name: string): boolean =>
+  name.length <= 253 && name.split(".").every((label) => /^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/.test(label));
+
 /** Of kind's `networking`, or kubeadm's. */
 export function convertSubnets(networking: Mapping, lab: Conversion): void {
   consume(lab.setSubnet("pod-subnet", textOf(networking["podSubnet"])), networking, "podSubnet");

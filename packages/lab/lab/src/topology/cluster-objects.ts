@@ -3,8 +3,9 @@
 
 import { type GroupVersionResource, type KubeObject, resources } from "@lenj/client";
 import type { discoveryv1 } from "@lenj/proto/k8s";
-import { addressPlan, dnsAddress } from "./addresses.js";
+import { dnsAddress } from "./addresses.js";
 import type { LabConfig } from "./config.js";
+import { clusterDomainOf } from "./kind-cluster.js";
 import { type RangeConfig, rangesOf } from "./ranges.js";
 
 const labels = { "k8s-app": "kube-dns", "kubernetes.io/cluster-service": "true", "kubernetes.io/name": "CoreDNS" };
@@ -42,7 +43,7 @@ export function kubeadmObjects(config: LabConfig): ReturnType<typeof clusterObje
 clusterName: ${config.kind?.name ?? "lenj"}
 kind: ClusterConfiguration
 networking:
-  dnsDomain: ${addressPlan.clusterDomain}
+  dnsDomain: ${clusterDomainOf(config)}
   podSubnet: ${pods.join()}
   serviceSubnet: ${services.join()}
 `;

@@ -131,6 +131,8 @@ export interface KindCluster {
   readonly portMappings?: readonly PortMapping[];
   /** Further names and addresses for the API server's certificate. */
   readonly certSANs?: readonly string[];
+  /** The domain of its Services. Undefined: cluster.local. */
+  readonly dnsDomain?: string;
   /** Where control plane nodes serve the store's metrics. Undefined: at the store's own port. */
   readonly storeMetricsPort?: number;
   /** The API server's HOST:PORT in the exported kubeconfig, unless that is the lab's own port. A port mapping serves it. */

@@ -3,7 +3,6 @@
 import { labRanges } from "@lenj/base";
 import { loadBalancerRangeOf } from "../shared-network/plan.js";
 import {
-  addressPlan,
   apiserverAddress,
   apiserverPorts,
   autoscalerAddress,
@@ -23,6 +22,7 @@ import {
 import { apiSocketOf, type LabConfig, type LabPaths } from "./config.js";
 import { realGroupsOf } from "./group-nodes.js";
 import { hostDNSArgsOf } from "./host-access.js";
+import { clusterDomainOf } from "./kind-cluster.js";
 import { localPathArgsOf } from "./local-paths.js";
 import { nodeGraceSeconds } from "./nodes.js";
 import { rangesOf } from "./ranges.js";
@@ -103,7 +103,7 @@ export function apiserverProcess(ordinal: number, config: LabConfig, paths: LabP
       `--proxy-client-key-file=${paths.pki}/front-proxy-client.key`,
       // The lab's hosts have no names outside the cluster.
       "--kubelet-preferred-address-types=InternalIP",
-      `--service-account-issuer=https://kubernetes.default.svc.${addressPlan.clusterDomain}`,
+      `--service-account-issuer=https://kubernetes.default.svc.${clusterDomainOf(config)}`,
       `--service-account-key-file=${paths.pki}/sa.pub`,
       `--service-account-signing-key-file=${paths.pki}/sa.key`,
       `--service-cluster-ip-range=${rangesOf(config).services.join()}`,
@@ -212,7 +212,7 @@ export function dnsProcess(ordinal: number, config: LabConfig, paths: LabPaths):
     args: [
       `--kubeconfig=${paths.kubeconfigs}/dns`,
       `--listen-address=${address}:53`,
-      `--cluster-domain=${addressPlan.clusterDomain}`,
+      `--cluster-domain=${clusterDomainOf(config)}`,
       `--healthz-bind-address=${address}:${dnsHealthPort}`,
       `--metrics-bind-address=${address}:${dnsMetricsPort}`,
       ...hostDNSArgsOf(config, paths),

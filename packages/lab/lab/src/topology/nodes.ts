@@ -6,7 +6,7 @@ import { routesProcessesOf } from "./component-settings.js";
 import { type LabConfig, type LabPaths, resolvConfOf } from "./config.js";
 import { kubeletArgsOf, realGroupsOf } from "./group-nodes.js";
 import { reachesHost } from "./host-access.js";
-import { controlPlaneRole, kindNodeName } from "./kind-cluster.js";
+import { clusterDomainOf, controlPlaneRole, kindNodeName } from "./kind-cluster.js";
 import { rangesOf } from "./ranges.js";
 import type { Host, ProcessSpec } from "./spec.js";
 
@@ -98,7 +98,7 @@ export function nodeProcesses({ name, address, group }: LabNode, config: LabConf
       `--tls-cert-file=${paths.pki}/${name}.crt`,
       `--tls-private-key-file=${paths.pki}/${name}.key`,
       `--cluster-dns=${dns}`,
-      `--cluster-domain=${addressPlan.clusterDomain}`,
+      `--cluster-domain=${clusterDomainOf(config)}`,
       ...(reachesHost(config) ? [`--resolv-conf=${resolvConfOf(paths)}`] : []),
       // Both are one directory, but only the node's path has the user's mounts.
       `--pod-manifest-path=${config.mounts?.some(({ nodePath }) => nodePath.startsWith(manifestsPath)) ? manifestsPath : `${folder}/manifests`}`,

@@ -4,10 +4,10 @@ import { componentAnnotation, systemImagePrefix } from "@lenj/kubelet/system-pod
 import { groupLabel } from "@lenj/node-autoscaler/groups";
 import type { corev1 } from "@lenj/proto/k8s";
 import { remoteHostLabel } from "../remote-hosts/link.js";
-import { addressPlan, dnsMetricsPort, dnsReplicasOf } from "./addresses.js";
+import { dnsMetricsPort, dnsReplicasOf } from "./addresses.js";
 import type { clusterObjects } from "./cluster-objects.js";
 import type { LabConfig } from "./config.js";
-import { controlPlaneRole } from "./kind-cluster.js";
+import { clusterDomainOf, controlPlaneRole } from "./kind-cluster.js";
 import { controlPlaneNodesOf } from "./nodes.js";
 import type { ProcessKind, ProcessSpec } from "./spec.js";
 
@@ -78,7 +78,10 @@ export function systemPodObjects(config: LabConfig): ReturnType<typeof clusterOb
   return [
     { resource: resources.roles, object: rbac("Role", { rules }) },
     { resource: resources.roleBindings, object: rbac("RoleBinding", binding) },
-    { resource: resources.configMaps, object: core("ConfigMap", "coredns", { data: { Corefile: corefile } }) },
+    {
+      resource: resources.configMaps,
+      object: core("ConfigMap", "coredns", { data: { Corefile: formatCorefile(clusterDomainOf(config)) } }),
+    },
     { resource: resources.serviceAccounts, object: core("ServiceAccount", "coredns") },
     ...(config.lacksServiceProxy ? [] : [{ resource: resources.serviceAccounts, object: core("ServiceAccount", "kube-proxy") }]),
     { resource: resources.deployments, object: dnsWorkload(config) },
@@ -136,13 +139,13 @@ function proxyWorkload(): KubeObject {
 }
 
 /** Scripts edit it with patterns that expect kubeadm's lines and indentation. */
-const corefile = `.:53 {
+const formatCorefile = (domain: string): string => `.:53 {
     errors
     health {
        lameduck 5s
     }
     ready
-    kubernetes ${addressPlan.clusterDomain} in-addr.arpa ip6.arpa {
+    kubernetes ${domain} in-addr.arpa ip6.arpa {
        pods insecure
        fallthrough in-addr.arpa ip6.arpa
        ttl 30
@@ -152,8 +155,8 @@ const corefile = `.:53 {
        max_concurrent 1000
     }
     cache 30 {
-       disable success ${addressPlan.clusterDomain}
-       disable denial ${addressPlan.clusterDomain}
+       disable success ${domain}
+       disable denial ${domain}
     }
     loop
     reload
