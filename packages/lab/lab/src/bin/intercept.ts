@@ -117,7 +117,7 @@ async function main(): Promise<void> {
       await startRedirecting(ports, http === undefined ? "" : await findExceptions());
       await confirm();
       // Without NFQUEUE, the fault still affects new connections.
-      if (http !== undefined) await takeOverConnections(table, http, sockets, undo).catch(() => undo.run());
+      if (http !== undefined) await takeOverConnections(table, http, sockets, hasModules, undo).catch(() => undo.run());
     }
     // Not earlier: a fault's span and duration count from its acknowledgement.
     faults = listed.map((fault) => {

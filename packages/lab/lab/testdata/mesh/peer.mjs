@@ -1,4 +1,4 @@
-// An HTTP server on port 8080 and a client that its parent directs. With a key and certificate, it uses TLS and is also a name server.
+// An HTTP server on port 8080 and a client that its parent directs. With a key and certificate, it uses TLS. Outside the pod, it is also a name server.
 import { createSocket } from "node:dgram";
 import { Resolver } from "node:dns/promises";
 import { once } from "node:events";
@@ -8,7 +8,7 @@ import http2 from "node:http2";
 import https from "node:https";
 import { text } from "node:stream/consumers";
 
-const [version, own, other, file] = process.argv.slice(2);
+const [version, place, own, other, file] = process.argv.slice(2);
 const pem = file && readFileSync(file);
 const web = pem ? https : http;
 const [fresh, kept] = [false, true].map((keepAlive) => new web.Agent({ keepAlive, ca: pem, checkServerIdentity: () => {} }));
@@ -18,7 +18,7 @@ const server = createServer({ key: pem, cert: pem, keepAliveTimeout: 0 }, (reque
   response.end(request.socket.remoteAddress),
 );
 await once(server.listen(8080, own), "listening");
-if (pem) {
+if (place === "outside") {
   const answer = Buffer.from("c00c00010001000000000004c0000201", "hex");
   const names = createSocket("udp4", (query, { address, port }) => {
     const question = query.subarray(12, query.indexOf(0, 12) + 5);

@@ -4,9 +4,10 @@ import { once } from "node:events";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 
-const { intercept, rules, source, isLate = false, version = "1" } = JSON.parse(process.argv[2]);
+const { intercept, rules, source, isLate = false, version = "1", isCleartext = false } = JSON.parse(process.argv[2]);
 const [peer, sidecar] = ["peer.mjs", "sidecar.py"].map((name) => fileURLToPath(new URL(name, import.meta.url)));
 const [pod, far, pem] = ["10.9.0.1", "10.9.0.2", "/run/mesh.pem"];
+const usedPEM = isCleartext ? "" : pem;
 const shell = (script) => execSync(`set -e; ${script}`);
 const stdio = ["pipe", "pipe", "inherit"];
 
@@ -25,7 +26,7 @@ async function startPeer(args, options) {
 
 async function startMesh() {
   shell(rules);
-  await once(spawn("python3", [sidecar, source, pem], { stdio }).stdout, "data");
+  await once(spawn("python3", [sidecar, source, usedPEM], { stdio }).stdout, "data");
 }
 
 function startProxy(type, port) {
@@ -38,10 +39,13 @@ function startProxy(type, port) {
 }
 
 const clients = {
-  incoming: await startPeer([far, pod, pem], { execPath: "nsenter", execArgv: ["--net=/run/netns/far", process.execPath] }),
-  outgoing: await startPeer([pod, far]),
+  incoming: await startPeer(["outside", far, pod, usedPEM], { execPath: "nsenter", execArgv: ["--net=/run/netns/far", process.execPath] }),
+  outgoing: await startPeer(["inside", pod, far]),
 };
-const askBoth = async (path, isKept) => [await clients.incoming({ path, isKept }), await clients.outgoing({ path, isKept })];
+const askBoth = async (path, isKept) => [
+  await clients.incoming({ path: isCleartext ? path.replace("/hit", "/old") : path, isKept }),
+  await clients.outgoing({ path, isKept }),
+];
 const lookUp = async () => [await clients.outgoing({ name: "other.test" }), await clients.outgoing({ name: "broken.test" })];
 const [setHTTP, setDNS] = [startProxy("http-fault", 8080), startProxy("dns-fault", 53)];
 const [httpFault, dnsFault] = [{ path: "/hit", response: true, setCode: 503 }, { names: "broken.test" }];

@@ -1,6 +1,7 @@
 """A sidecar that speaks TLS outside its pod and cleartext inside, and answers DNS queries by asking the name server.
 
 Arguments: how it connects to the application (own-address, loopback-source or client-address), and a file with a key and its certificate.
+Without that file it speaks cleartext on both sides. It turns requests for /old into requests for /hit.
 """
 
 import asyncio
@@ -12,11 +13,13 @@ import sys
 
 SO_ORIGINAL_DST = 80
 SOURCE, PEM = sys.argv[1:]
-AS_SERVER, AS_CLIENT = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER), ssl.create_default_context(cafile=PEM)
-AS_SERVER.load_cert_chain(PEM)
-AS_CLIENT.check_hostname = False
-for context in AS_SERVER, AS_CLIENT:
-    context.set_alpn_protocols(["h2", "http/1.1"])
+AS_SERVER = AS_CLIENT = None
+if PEM:
+    AS_SERVER, AS_CLIENT = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER), ssl.create_default_context(cafile=PEM)
+    AS_SERVER.load_cert_chain(PEM)
+    AS_CLIENT.check_hostname = False
+    for context in AS_SERVER, AS_CLIENT:
+        context.set_alpn_protocols(["h2", "http/1.1"])
 
 
 def stream_socket() -> socket.socket:
@@ -34,7 +37,7 @@ def original_destination(client: asyncio.StreamWriter) -> tuple[str, int]:
 async def copy(source: asyncio.StreamReader, sink: asyncio.StreamWriter) -> None:
     try:
         while data := await source.read(65536):
-            sink.write(data)
+            sink.write(data.replace(b"GET /old", b"GET /hit"))
     except OSError:
         pass
     sink.close()

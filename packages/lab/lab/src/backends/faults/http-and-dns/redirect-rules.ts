@@ -36,6 +36,9 @@ export const inPodMark = 0x4c80_0000;
 export const routeInPod = (source: string): string => `route replace local default dev lo src ${source} table ${inPodMark}
 rule add pref 1 fwmark ${inPodMark}/0xff800000 lookup ${inPodMark}\n`;
 
+/** R4. The match also fails for the socket that TPROXY has chosen. Without the match, its usual mark tells. */
+const isForServer = (hasModules: boolean): string => (hasModules ? "socket transparent 0" : "meta mark 0");
+
 /** `hasModules`: the kernel has conntrack zones, for datagrams, or nft_socket, for incoming connections. */
 export function redirectRules(
   table: string,
@@ -60,8 +63,6 @@ export function redirectRules(
       udp sport ${datagrams} ct zone set ${datagrams}
       jump queries
     }`;
-  // R4. The match also fails for the socket that TPROXY has chosen. Without the match, its usual mark tells.
-  const isForServer = hasModules ? "socket transparent 0" : "meta mark 0";
   const asClient = `chain as-client {
       type nat hook output priority -111
       ${forFamilies((ip) => `tcp sport ${own.join("-")} tcp dport ${incoming} dnat ${ip} to ${ip} saddr : ${port}`)}
@@ -76,7 +77,7 @@ export function redirectRules(
     ${hasZone ? zones : "chain queries {}"}
     chain incoming {
       type nat hook prerouting priority ${afterPodsRules}
-      ${incoming === undefined ? "" : `${opening} ${isForServer} redirect to :${incoming}`}
+      ${incoming === undefined ? "" : `${opening} ${isForServer(hasModules)} redirect to :${incoming}`}
     }
     chain from-sidecar {
       type nat hook output priority ${afterPodsRules}
@@ -132,8 +133,9 @@ const unknownBareAck = `ct status & confirmed == 0 tcp flags == ack meta length 
  * Conntrack may not know such a connection yet, and two of its packets in a queue then clash. Before source NAT, the second would get
  * another port and cause a reset; after it, it is only sent again. The end of a handshake is not queued, so its request cannot clash.
  * A connection that the pod redirects to its sidecar is queued where its packets have the addresses that the application sees.
+ * Of the sidecar's connections with the outside, the requests are not queued, so those are never taken over.
  */
-export function openConnectionRules(table: string, port: number, own: PortRange): string {
+export function openConnectionRules(table: string, port: number, own: PortRange, hasModules: boolean): string {
   const chain = (name: string, hook: string, device: string, localPort: string, withSidecar: string): string => `chain ${name} {
       ${unknownBareAck} return
       meta mark & 0xff000000 == ${takeOverMark} return
@@ -145,7 +147,7 @@ export function openConnectionRules(table: string, port: number, own: PortRange)
       ${device} lo return
       ct status & (snat | dnat) != 0 return
       tcp sport ${port} goto ${name}
-      tcp dport ${port} goto ${name}
+      ${hook === "input" ? `tcp dport ${port} ${isForServer(hasModules)}` : `${spareOtherOwners}\ntcp dport ${port}`} goto ${name}
     }`;
   const unknown = `ct status & confirmed == 0 tcp flags & syn == 0 meta mark & 0xff000000 != ${takeOverMark}`;
   const guard = (hook: string): string => `chain guard-${hook} {

@@ -33,7 +33,11 @@ const transparentOutgoing = `; ip rule add fwmark 1338 lookup 133
   nft add rule ip mesh out oif eth0 meta skgid != 1337 tcp dport 8080 meta mark set 1338
   iptables-nft -t nat -A OUTPUT -p udp --dport 53 -m owner ! --gid-owner 1337 -j REDIRECT --to-ports 15053`;
 
-const observe = async (rules: string, source: string, more: { isLate?: boolean; version?: "2" } = {}): Promise<unknown> => {
+const observe = async (
+  rules: string,
+  source: string,
+  more: { isLate?: boolean; version?: "2"; isCleartext?: boolean } = {},
+): Promise<unknown> => {
   const settings = JSON.stringify({ intercept: programFile("lab/dist/bin/intercept.js"), rules, source, ...more });
   return JSON.parse(
     await run("unshare", ["--net", "--mount", "--pid", "--kill-child", "--mount-proc", process.execPath, scenario, settings]),
@@ -66,6 +70,11 @@ describeNeeding(["root", "ip", "nft", "iptables", "openssl", "python"], "HTTP an
     async (_, rules, source, address) => expect(await observe(rules, source)).toEqual(expected(address)),
     120_000,
   );
+
+  it("leave its own open connections alone, if the mesh does not encrypt them", async () => {
+    const rules = transparent + outgoingRules("iptables-nft");
+    expect(await observe(rules, "client-address", { isCleartext: true })).toEqual(expected("10.9.0.2"));
+  }, 120_000);
 
   it("affect only the new connections that TPROXY leads out through it", async () => {
     expect(await observe(transparent + transparentOutgoing, "client-address")).toEqual(expected("10.9.0.2", [503, 200]));

@@ -60,7 +60,13 @@ function endpointOf(host = "", port = 0): Endpoint {
   return { address: Buffer.from(value.toString(16).padStart(family === "IPv4" ? 8 : 32, "0"), "hex"), port };
 }
 
-export async function takeOverConnections(table: string, proxy: HTTPProxy, sockets: ProxySockets, undo: Undo): Promise<void> {
+export async function takeOverConnections(
+  table: string,
+  proxy: HTTPProxy,
+  sockets: ProxySockets,
+  hasModules: boolean,
+  undo: Undo,
+): Promise<void> {
   const { incoming, outgoing } = proxy;
   const connections = new Map<string, WatchedConnection>();
   let phase: Phase = "one side";
@@ -92,7 +98,7 @@ export async function takeOverConnections(table: string, proxy: HTTPProxy, socke
   };
 
   const { send, bind } = openNetfilterSocket([], onPacket, undo);
-  await runNft([], openConnectionRules(table, sockets.port, sockets.sourcePorts));
+  await runNft([], openConnectionRules(table, sockets.port, sockets.sourcePorts, hasModules));
   undo.add(async () => {
     phase = "both sides";
     for (const connection of connections.values()) connection.release();
