@@ -29,6 +29,8 @@ import {
 import { LoopbackMirror } from "./loopback-mirror.js";
 
 const pollMs = 500;
+/** A new namespace forwards if the host does, and would then give nodes a way to the host's networks. */
+const inNewNetwork = ["unshare", "--net", "sh", "-c", 'echo 0 > /proc/sys/net/ipv4/ip_forward && exec "$@"', "sh"];
 
 export interface ClientOptions {
   /** Undefined, or a kind cluster: the network of all kind clusters. */
@@ -58,7 +60,7 @@ export class NetworkClient {
     const helper = [process.execPath, ...nodeArgs(["helper"], programFile("lab/dist/bin/host-helper.js")), clientMark, "bind"];
     const client = await withNetworkLock(async () => {
       const binder = await SocketBinder.start(
-        asRootBeside(own ? readLabPid(own) : findNeighbour(), ["unshare", "--net", ...helper]).flat(),
+        asRootBeside(own ? readLabPid(own) : findNeighbour(), [...inNewNetwork, ...helper]).flat(),
       );
       const address = addClient(own ? `${own.paths.sockets}/clients` : sharedClientsDirectory(), binder.pid);
       return new NetworkClient(binder, address, own ? () => [own] : runningClusters);
