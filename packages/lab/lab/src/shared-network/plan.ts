@@ -5,7 +5,7 @@
 // S2. Nothing with a private sender leaves a cluster, not even ARP.
 // S3. Two clusters route each other's pods and Services only while each names the other.
 
-import { hostAddressAt, labRanges } from "@lenj/base";
+import { hostAddressAt, isInRange, labRanges } from "@lenj/base";
 import { addressIPv6Of, addressPlan, groupNodeAddress, nodeAddress, ordinals } from "../topology/addresses.js";
 import type { KindCluster, LabConfig } from "../topology/config.js";
 import { overlaps, rangesOf } from "../topology/ranges.js";
@@ -54,7 +54,7 @@ export const privateRanges: readonly string[] = [
   labRanges.fakeGroupNodes,
 ];
 
-const isPrivate = (address: string): boolean => privateRanges.some((range) => overlaps(`${address}/32`, range));
+const isPrivate = (address: string): boolean => privateRanges.some((range) => isInRange(address, range));
 
 /** S2. For nft beside the bridge through which a cluster reaches another, or the clients. */
 export function formatPrivacyRules(): string {
@@ -88,7 +88,12 @@ export function findOverlap(clusters: readonly ClusterConfig[]): string | undefi
 /** The routes by which a cluster's hosts reach a peer. Its first node forwards what no node can take directly. */
 export function planPeerRoutes(own: ClusterConfig, peer: ClusterConfig, podRoutes: PodRoutes): PodRoutes {
   const viaFirstNode = (range: string): [string, string] => [range, nodeAddress(1, peer)];
-  const pods = [...podRoutes].map(([range, node]): [string, string] => (isPrivate(node) ? viaFirstNode(range) : [range, node]));
+  // A CNI plugin may use addresses outside the pod subnet, and those may be in use here too.
+  const isInSubnet = ([range]: readonly [string, string]): boolean =>
+    rangesOf(peer).pods.some((subnet) => isInRange(range.replace(/\/.*/, ""), subnet));
+  const pods = [...podRoutes]
+    .filter(isInSubnet)
+    .map(([range, node]): [string, string] => (isPrivate(node) ? viaFirstNode(range) : [range, node]));
   const connected = areConnected(own, peer) ? [...routedRangesOf(peer).map(viaFirstNode), ...pods] : [];
   const routes = [viaFirstNode(loadBalancerRangeOf(peer)), ...connected];
   return new Map(routes.filter(([range]) => own.hasIPv6 === true || !range.includes(":")));

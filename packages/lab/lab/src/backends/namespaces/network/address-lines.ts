@@ -57,9 +57,9 @@ export function formatBridgeLines(config: LabConfig): string[] {
 export function formatHostLines(host: Host, config: LabConfig): string[] {
   if (host.kind === "cluster" || host.kind === "client")
     return [`link add ${bridge} type bridge forward_delay 0`, `link set eth0 master ${bridge} up`, `link set ${bridge} up`];
-  // A CNI plugin finds a node's interface by its default route, and may give pods any addresses.
-  const defaults =
-    config.lacksPodNetwork && config.hasIPv6 ? ["default", "::/0"] : config.lacksPodNetwork || config.hasEgress ? ["default"] : [];
+  // CNI plugins and kind's scripts find a node's interface by its default route, and a plugin may give pods any addresses.
+  const hasDefault = config.hasEgress || config.lacksPodNetwork || config.kind !== undefined;
+  const defaults = [...(hasDefault ? ["default"] : []), ...(config.lacksPodNetwork && config.hasIPv6 ? ["::/0"] : [])];
   return [
     "link set lo up",
     "link set eth0 up",

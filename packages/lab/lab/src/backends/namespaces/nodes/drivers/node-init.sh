@@ -58,6 +58,8 @@ mkdir -p /run/system $node "$3/system/root/run" "$3/../volumes" "$3/log" "$3/kub
 for path in /etc/cni/net.d /etc/containerd /usr/local/bin /usr/local/share/ca-certificates; do
   [ "$(readlink -m $path)" != $path ] || mkdir -p /run/defaults$path
 done
+# Add-ons mount it, and a host without kernel modules has none.
+mkdir -p "/run/defaults$(readlink -m /lib/modules)"
 echo "runtime-endpoint: unix:///run/containerd/containerd.sock" > /run/defaults/etc/crictl.yaml
 mount --bind "$3/system" /run/system
 mount --bind /run/system/root $node
