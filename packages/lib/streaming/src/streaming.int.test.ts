@@ -61,6 +61,10 @@ describe("streaming", () => {
         void client.finish(exitStatus(0));
       });
     },
+    "/terminal": async (upgrade, command) => {
+      const client = await acceptCommand(upgrade, { ...wanted, tty: true });
+      if (client !== undefined) await run(client, command);
+    },
     "/broken": async (upgrade) => {
       const runtime = await connectSPDY(`${base}/silent`, commandProtocol);
       const client = await acceptCommand(upgrade, wanted);
@@ -169,6 +173,11 @@ describe("streaming", () => {
     expect(outcome.answer.toString() === `hello ${answer}`).toBe(true);
     await new Promise((resolve) => target.close(resolve));
     expect((await talkToPort(asked, port)).error).toContain("ECONNREFUSED");
+  });
+
+  it("serves a client that asked for a terminal, but opens the streams of a command without one", async () => {
+    const { stdout } = await talkToCommand(conversation("/terminal", ["spdy", commandProtocol], "echo served"));
+    expect(stdout.toString()).toBe("served\n");
   });
 
   it("refuses in words that kubectl shows", async () => {

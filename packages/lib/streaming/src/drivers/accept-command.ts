@@ -83,13 +83,8 @@ function channelStreams(socket: WebSocket, protocol: string, wanted: WantedStrea
 async function acceptOverSPDY(upgrade: Upgrade, protocol: string, wanted: WantedStreams): Promise<CommandStreams | undefined> {
   acceptSPDY(upgrade, protocol);
   const hasResize = wanted.tty && /^v[34]/.test(protocol);
-  const names = [
-    "error",
-    ...(wanted.stdin ? ["stdin"] : []),
-    ...(wanted.stdout ? ["stdout"] : []),
-    ...(wanted.stderr && !wanted.tty ? ["stderr"] : []),
-    ...(hasResize ? ["resize"] : []),
-  ];
+  // Upstream only counts them. A client that asks for a terminal, and then opens stderr instead of resize, is served.
+  const expected = 1 + [wanted.stdin, wanted.stdout, wanted.stderr && !wanted.tty, hasResize].filter(Boolean).length;
   const streams = new Map<string, SPDYStream>();
   let onComplete: () => void = () => undefined;
   const complete = new Promise<void>((resolve) => (onComplete = resolve));
@@ -101,14 +96,14 @@ async function acceptOverSPDY(upgrade: Upgrade, protocol: string, wanted: Wanted
       streams.set(name, stream);
       // Nothing is expected on these; their end is.
       if (name !== "stdin" && name !== "resize") stream.resume();
-      if (names.every((each) => streams.has(each))) onComplete();
+      if (streams.size >= expected) onComplete();
     },
   });
   const timer = setTimeout(() => session.close(), streamsTimeoutMs);
   await Promise.race([complete, session.closed]);
   clearTimeout(timer);
   const error = streams.get("error");
-  if (error === undefined || !names.every((name) => streams.has(name))) return undefined;
+  if (error === undefined || streams.size < expected) return undefined;
   const stdout = streams.get("stdout");
   const stderr = streams.get("stderr");
   return {
