@@ -6,7 +6,9 @@ import { Reader } from "./reader.js";
 
 describeLab("a node", () => {
   const name = `lenj-test-${randomUUID()}`;
-  const systemFiles = ["/etc", "/usr/local/bin", "/opt", "/tmp", "/var/tmp", "/root", ""].map((directory) => `${directory}/${name}`);
+  const systemFiles = ["/etc", "/usr/local/bin", "/usr/libexec", "/usr/bin", "/opt", "/tmp", "/var/tmp", "/root", ""].map(
+    (directory) => `${directory}/${name}`,
+  );
   let lab: Lab;
   let reader: Reader;
 

@@ -55,7 +55,8 @@ rm -rf "$3/system/work"
 mkdir -p /run/system $node "$3/system/root/run" "$3/../volumes" "$3/log" "$3/kubelet" "$3/manifests" \
   "$3/system/cni" "$3/system/containerd" /run/defaults/etc/kubernetes/manifests /run/defaults/opt/cni/bin
 # Without root, only directories of this layer can be written to. One would hide a link of the host's.
-for path in /etc/cni/net.d /etc/containerd /usr/local/bin /usr/local/share/ca-certificates; do
+find /usr /usr/local -maxdepth 1 -type d -printf '/run/defaults%p\0' | xargs -0 mkdir -p
+for path in /etc/cni/net.d /etc/containerd /usr/libexec /usr/local/bin /usr/local/share/ca-certificates; do
   [ "$(readlink -m $path)" != $path ] || mkdir -p /run/defaults$path
 done
 # Add-ons mount it, and a host without kernel modules has none.
