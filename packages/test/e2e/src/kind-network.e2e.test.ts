@@ -91,6 +91,23 @@ describeLab("two kind clusters", () => {
     expect(await fromPod(west.pod)).toMatch(/^10\.10\./);
   }, 120_000);
 
+  it("cut a host from the other cluster also where a node relays for it", async () => {
+    await reader.type("lenj --name kind-west scale nodes 2");
+    await reader.type(`kubectl --context kind-west run relayed --image lenj.local/web:1 --overrides '{"spec":{"nodeName":"west-worker"}}'`);
+    await reader.type("kubectl --context kind-west expose pod relayed --port 8080");
+    const service = `http://${await field("west", "service/relayed", "{.spec.clusterIP}")}:8080`;
+    await untilFromPod(service);
+    await reader.type("lenj --name kind-west partition west-worker kind-east; lenj --name kind-west partition apiserver-1 kind-east");
+    expect(await reader.type("lenj --name kind-west faults")).toMatch(/\b0 packets.*\n.*\b0 packets/);
+    const api = "lenj --name kind-east shell east-control-plane timeout 3 bash -c ': < /dev/tcp/west-control-plane/6443'";
+    expect([await fromPod(service), await fromPod(west.pod)]).toEqual(["failed\n", expect.stringMatching(/^10\./)]);
+    expect(await failure(api)).toContain("ended with 124");
+    expect(await reader.type("lenj --name kind-west faults")).not.toMatch(/\b0 packets/);
+    await reader.type("lenj --name kind-west heal");
+    expect(await fromPod(service)).toContain("Hello from relayed");
+    await reader.type(`${api}; kubectl --context kind-west delete pod relayed --now; lenj --name kind-west scale nodes 1`);
+  }, 300_000);
+
   it("give a program the host's loopback and its own exit code, and start no other lab for it", async () => {
     const server = createServer((_, response) => response.end("host"));
     try {

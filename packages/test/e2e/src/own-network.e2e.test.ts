@@ -1,4 +1,5 @@
 // Labs whose pod network or Service proxy is the user's. The plugins are Debian's ptp and host-local.
+import { writeFileSync } from "node:fs";
 import { describeLab, eventually, Lab } from "./lab.js";
 
 const web = (node: number): string => `
@@ -69,6 +70,17 @@ describeLab("a lab without", () => {
     lab = await Lab.own("--compact", "--nodes=2", "--no-service-proxy");
     expect(await onNode(1, "nft", "list", "tables")).not.toContain("lenj-proxy");
     expect(await onNode(1, "ip", "route")).toMatch(/10\.244\.\d+\.0\/24 via 10\.200\.1\.2/);
+    const probe = { name: "api", phases: "before", tcp: "kubernetes.default:443", timeout: "1s" };
+    writeFileSync(`${lab.state}/probe.json`, JSON.stringify({ name: "Services", duration: "1s", readyWithin: "3s", probes: [probe] }));
+    const experiment = (): ReturnType<Lab["lenj"]> => lab.lenj("experiment", "run", `${lab.state}/probe.json`);
+    expect((await experiment()).stdout).toMatch(/Probe api fails before any fault.*INCONCLUSIVE/s);
+    const nat = (chain: string, priority: number, rule: string): string =>
+      `chain ${chain} { type nat hook ${chain} priority ${priority}; ${rule}; };`;
+    const rules =
+      nat("prerouting", -100, "ip daddr 10.96.0.1 tcp dport 443 dnat to 10.200.0.21:6443") +
+      nat("postrouting", 100, "ct status dnat masquerade");
+    await onNode(1, "nft", `table ip mine { ${rules} }`);
+    expect(await experiment()).toMatchObject({ code: 0 });
     await installPlugin(1, "20-late.conflist", "10.244.101.0/24");
     await installPlugin(2, "05-early.conflist", "10.244.102.0/24");
     for (const warning of [/on node-1, pods do not use \S+20-late.*--no-pod-network/, /on node-2, new pods use \S+05-early/])

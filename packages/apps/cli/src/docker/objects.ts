@@ -1,7 +1,8 @@
 // Lenj's nodes and their network, in the shapes that Docker prints. Pure.
+
 import { createHash } from "node:crypto";
 import { kubernetesRelease } from "@lenj/base";
-import { addressIPv6Of, addressPlan, apiserverPorts, type LabConfig } from "@lenj/lab";
+import { addressIPv6Of, addressPlan, apiserverPorts, type LabConfig, macAddressOf } from "@lenj/lab";
 import type { Row } from "./templates.js";
 
 /** A node or a container on the network. */
@@ -75,6 +76,7 @@ export function describeEndpoint({ id, name, address }: Endpoint, isRunning: boo
     EndpointID: known(idOf("endpoint", id), ""),
     Gateway: known(addressPlan.address, ""),
     IPAddress: known(address, ""),
+    MacAddress: known(macAddressOf(address), ""),
     IPPrefixLen: known(addressPlan.prefixLength, 0),
     IPv6Gateway: known(ipv6Of(addressPlan.address), ""),
     GlobalIPv6Address: known(ipv6Of(address), ""),
@@ -132,6 +134,7 @@ export function describeNetwork(name: string, createdAtMs: number, endpoints: re
   const describe = ({ id, name: Name, address }: Endpoint): object => ({
     Name,
     EndpointID: idOf("endpoint", id),
+    MacAddress: macAddressOf(address),
     IPv4Address: `${address}/${prefixLength}`,
     IPv6Address: `${ipv6Of(address)}/${prefixLengthIPv6}`,
   });

@@ -160,9 +160,10 @@ networking: { kubeProxyMode: ipvs, podSubnet: 192.168.0.0, serviceSubnet: "fd00:
 nodes: [{ extraPortMappings: [{ containerPort: 9, protocol: SCTP }], extraMounts: [{ hostPath: /a, containerPath: /a, propagation: Bidirectional }] }]
 `).refused,
   ).toEqual([
-    ...["kubeProxyMode", "podSubnet", "serviceSubnet"].map((key) => `networking.${key}`),
+    "networking.kubeProxyMode",
     "nodes[0].extraPortMappings[0].protocol",
     "nodes[0].extraMounts[0].propagation",
+    ...["podSubnet", "serviceSubnet"].map((key) => expect.stringMatching(`^networking.${key}: .* an IPv4 range`)),
   ]));
 
 it.each([

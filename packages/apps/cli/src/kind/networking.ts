@@ -21,8 +21,15 @@ export const isDomainName = (name: string): boolean =>
 
 /** Of kind's `networking`, or kubeadm's. */
 export function convertSubnets(networking: Mapping, lab: Conversion): void {
-  consume(lab.setSubnet("pod-subnet", textOf(networking["podSubnet"])), networking, "podSubnet");
-  consume(lab.setSubnet("service-subnet", textOf(networking["serviceSubnet"])), networking, "serviceSubnet");
+  for (const [key, option] of [
+    ["podSubnet", "pod-subnet"],
+    ["serviceSubnet", "service-subnet"],
+  ] as const) {
+    const text = textOf(networking[key]);
+    if (!lab.setSubnet(option, text))
+      lab.refuse(`networking.${key}`, "it must be the same everywhere: an IPv4 range, which an IPv6 range may follow");
+    consume(true, networking, key);
+  }
 }
 
 export function convertNetworking(cluster: Mapping, lab: Conversion): { readonly isDualStack: boolean; readonly api: HostListener } {

@@ -33,6 +33,7 @@ export { changesBetween, exitEvent, isReaction, leaseChange, startEvent } from "
 export { type Check, diagnose, diagnoseDocker, type HostFacts, isBlocking, summarize } from "../host/diagnosis.js";
 export { describeKubectlBuilds } from "../host/kubectl-builds.js";
 export { installCommand, requiredCommands } from "../host/requirements.js";
+export { macAddressOf } from "../shared-network/plan.js";
 export { flagValue } from "../status/component-flags.js";
 export {
   describeFailingReconcile,

@@ -37,6 +37,10 @@ const publicAt = (config: Placed, fourth: number): string => hostAddressAt(160 +
 /** S1. The address by which other clusters know the bridge or a control plane host. */
 export const publicAddressOf = (address: string, config: Placed): string => publicAt(config, Number(address.split(".")[3]));
 
+/** As Docker derives it. A cluster that starts again then has the addresses that its peers remember. */
+export const macAddressOf = (address: string): string =>
+  ["02:42", ...address.split(".").map((byte) => Number(byte).toString(16).padStart(2, "0"))].join(":");
+
 export const clientAddresses = ordinals(250).map((n) => hostAddressAt(31, n));
 
 export const loadBalancerRangeOf = (config: Placed): string =>
@@ -69,6 +73,13 @@ export function formatPrivacyRules(): string {
 }\n`;
 }
 
+/** For nft beside the lab's bridge. Questions for the cluster's own addresses do not go to `port`, where a partition would count them. */
+export function formatQuietPort(port: string, config: Placed): string {
+  const rule = `oifname "${port}" arp daddr ip { ${[...privateRanges, nodeRangeOf(config)].join(", ")} } drop`;
+  const chainOf = (hook: string): string => `chain ${hook} { type filter hook ${hook} priority -250; ${rule}; }`;
+  return `table bridge lenj-quiet {\n${chainOf("forward")}\n${chainOf("output")}\n}\n`;
+}
+
 const routedRangesOf = (config: LabConfig): string[] => [...rangesOf(config).pods, ...rangesOf(config).services];
 
 /** S3 */
@@ -85,14 +96,15 @@ export function findOverlap(clusters: readonly ClusterConfig[]): string | undefi
   return undefined;
 }
 
+/** Of a route's destination. A CNI plugin may use other addresses, and another cluster may use those too. */
+export const isInPodSubnet = (range: string, config: LabConfig): boolean =>
+  rangesOf(config).pods.some((subnet) => isInRange(range.replace(/\/.*/, ""), subnet));
+
 /** The routes by which a cluster's hosts reach a peer. Its first node forwards what no node can take directly. */
 export function planPeerRoutes(own: ClusterConfig, peer: ClusterConfig, podRoutes: PodRoutes): PodRoutes {
   const viaFirstNode = (range: string): [string, string] => [range, nodeAddress(1, peer)];
-  // A CNI plugin may use addresses outside the pod subnet, and those may be in use here too.
-  const isInSubnet = ([range]: readonly [string, string]): boolean =>
-    rangesOf(peer).pods.some((subnet) => isInRange(range.replace(/\/.*/, ""), subnet));
   const pods = [...podRoutes]
-    .filter(isInSubnet)
+    .filter(([range]) => isInPodSubnet(range, peer))
     .map(([range, node]): [string, string] => (isPrivate(node) ? viaFirstNode(range) : [range, node]));
   const connected = areConnected(own, peer) ? [...routedRangesOf(peer).map(viaFirstNode), ...pods] : [];
   const routes = [viaFirstNode(loadBalancerRangeOf(peer)), ...connected];
@@ -125,5 +137,35 @@ export function formatKeptSources(own: ClusterConfig, connected: readonly Cluste
     `add chain ${table} postrouting { type nat hook postrouting priority 80; }`,
     `flush chain ${table} postrouting`,
     ...rules.map((rule) => `add rule ${table} postrouting ${rule}`),
+  ].join("\n");
+}
+
+/** One direction of a partition between a host and another cluster. */
+export interface RelayedCut {
+  /** Of its counter. */
+  readonly name: string;
+  readonly from: readonly string[];
+  readonly to: readonly string[];
+}
+
+export const cutTable = "inet lenj-cuts";
+
+/**
+ * For nft on a node. It relays between another cluster and the hosts of its own, for Services and the control plane's ports, and gives such
+ * packets its own address. So the bridge cannot tell whose they are. The counters outlast the rules.
+ */
+export function formatRelayedCuts(cuts: readonly RelayedCut[]): string {
+  const rules = cuts.flatMap(({ name, from, to }) =>
+    (["ip", "ip6"] as const).flatMap((ip) => {
+      const [sources, destinations] = [from, to].map((ranges) => ranges.filter((one) => one.includes(":") === (ip === "ip6")).join(", "));
+      return sources && destinations ? `${ip} saddr { ${sources} } ${ip} daddr { ${destinations} } counter name "${name}" drop` : [];
+    }),
+  );
+  return [
+    `add table ${cutTable}`,
+    `add chain ${cutTable} forward { type filter hook forward priority -50; }`,
+    `flush chain ${cutTable} forward`,
+    ...cuts.map(({ name }) => `add counter ${cutTable} ${name}`),
+    ...rules.map((rule) => `add rule ${cutTable} forward ${rule}`),
   ].join("\n");
 }

@@ -7,6 +7,7 @@ it.each([
   [{ from: "pod/other/edge" }, true, 1],
   [{ from: "0.0.0.0/0" }, true, 0],
   [{}, false, 0],
+  [{ from: "kind-west" }, false, 1],
 ])("a partition %j beside a pod with hostNetwork %s has %d doubts", (peers, hostNetwork, count) => {
   const pods = [
     { metadata: { namespace: "other", name: "edge" }, spec: { hostNetwork, nodeName: "node-1", containers: [] } },

@@ -16,11 +16,22 @@ const hasPeers = (fault: Fault): fault is Fault & { from: string } =>
 
 /** `masked` are the faults for which the lab has counted such packets. */
 export function findHiddenPeers(masked: readonly Fault[], objects: Objects): string[] {
-  const paths = abridge([...new Set([...hostNetworkClients(masked, objects), ...masqueradedPaths(masked, objects)])], 3).join(", or ");
+  const paths = abridge(
+    [...new Set([...hostNetworkClients(masked, objects), ...masqueradedPaths(masked, objects), ...otherClusters(masked)])],
+    3,
+  ).join(", or ");
   const names = abridge([...new Set(masked.map(({ type, target }) => `${type} of ${target}`))], 3).join(", ");
-  const remedy = "Connect through a cluster IP. If no peer uses that path, add `allow: no-hits`.";
+  const path = otherClusters(masked).length > 0 ? "Connect to the pod's own address, or target its node" : "Connect through a cluster IP";
+  const remedy = `${path}. If no peer uses that path, add \`allow: no-hits\`.`;
   return paths === "" ? [] : [`the ${names} spared packets with a node's address, which may have been a peer's ${paths}. ${remedy}`];
 }
+
+/** Another cluster reaches every Service through a node. */
+const otherClusters = (faults: readonly Fault[]): string[] =>
+  faults
+    .filter(hasPeers)
+    .flatMap(({ from }) => from.split(",").filter((peer) => peer.startsWith("kind-")))
+    .map((peer) => `traffic from ${peer} through a Service`);
 
 /** A fault cannot tell these connections from the kubelet's probes. */
 function hostNetworkClients(faults: readonly Fault[], { pods }: Objects): string[] {

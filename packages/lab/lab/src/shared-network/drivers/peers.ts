@@ -9,12 +9,14 @@ import { attempt, KeyedLock, messageOf } from "@lenj/base";
 import { untilAborted } from "../../api/drivers/grpc-serving.js";
 import { LabChannel, supervisorMethods } from "../../api/drivers/lab-channel.js";
 import type { SupervisorHandlers } from "../../api/drivers/lab-server.js";
+import type { HitCounters } from "../../backends/backend.js";
 import { PodRouteTable } from "../../backends/namespaces/network/drivers/pod-route-table.js";
 import type { LabSupervisor } from "../../backends/supervision/drivers/lab-supervisor.js";
+import type { Link } from "../../backends/supervision/partitions.js";
 import { run } from "../../host/drivers/run.js";
 import { readKindNetwork, watchKindNetwork } from "../../state/drivers/kind-network.js";
 import { readLab } from "../../state/drivers/lab-state.js";
-import { addressPlan } from "../../topology/addresses.js";
+import { addressIPv6Of, addressPlan } from "../../topology/addresses.js";
 import { hostsFileOf } from "../../topology/config.js";
 import { nodesOf } from "../../topology/nodes.js";
 import type { Host, PodRoutes } from "../../topology/spec.js";
@@ -23,13 +25,15 @@ import {
   type ClusterConfig,
   clientHost,
   formatKeptSources,
+  isInPodSubnet,
   peerNameOf,
   peerRangesOf,
   planPeerRoutes,
   publicAddressOf,
 } from "../plan.js";
+import { type RelayEnd, RelayedCuts } from "./relayed-cuts.js";
 
-interface PeerHost extends Pick<LabSupervisor, "config" | "paths" | "events"> {
+interface PeerHost extends Pick<LabSupervisor, "config" | "paths" | "events" | "hosts"> {
   readonly built: Promise<void>;
   readonly podRoutes: PodRoutes;
   plug(host: Host, link: string): Promise<void>;
@@ -54,13 +58,18 @@ export class NetworkPeers {
   readonly #bridgeRoutes: PodRouteTable;
   readonly #watchers = new Set<() => void>();
   readonly #lock = new KeyedLock();
+  readonly #cuts = new RelayedCuts((name) => this.#rangesOf(name));
+  readonly #warn = (error: unknown): void =>
+    void this.supervisor.events.add({
+      code: "warning",
+      subject: "supervisor",
+      text: `has an outdated view of the shared network: ${messageOf(error)}`,
+    });
 
   constructor(private readonly supervisor: PeerHost) {
     this.#bridgeRoutes = new PodRouteTable({ source: publicAddressOf(addressPlan.address, supervisor.config) });
-    const warn = (error: unknown): void =>
-      void supervisor.events.add({ code: "warning", subject: "supervisor", text: `has outdated names: ${messageOf(error)}` });
     if (supervisor.config.kind !== undefined)
-      watchKindNetwork(() => void supervisor.built.then(() => this.#inTurn(() => this.#apply())).catch(warn));
+      watchKindNetwork(() => void supervisor.built.then(() => this.#inTurn(() => this.#apply())).catch(this.#warn));
   }
 
   /** The addresses of each peer, by its name. */
@@ -94,12 +103,31 @@ export class NetworkPeers {
   /** The lab's nodes, or its routes to pods, have changed. */
   onChanged(): void {
     for (const report of this.#watchers) report();
+    this.#cuts.apply().catch(this.#warn);
+  }
+
+  /** Replaces all blocked links. Only those between a host and another cluster matter here. */
+  setBlocked(links: readonly Link[]): Promise<void> {
+    return this.#cuts.setBlocked(links);
+  }
+
+  countBlocked(links: readonly Link[]): Promise<HitCounters> {
+    return this.#cuts.count(links);
+  }
+
+  #rangesOf(name: string): RelayEnd | undefined {
+    const [peer, { config, hosts, podRoutes }] = [this.#peers.get(name), this.supervisor];
+    if (peer !== undefined) return { isPeer: true, ranges: peerRangesOf(config as ClusterConfig, peer.config) };
+    const host = hosts.find((one) => one.name === name && one.address !== "");
+    const pods = [...podRoutes].flatMap(([range, node]) => (node === host?.address && isInPodSubnet(range, config) ? range : []));
+    return host && { isPeer: false, ranges: [host.address, addressIPv6Of(host.address), ...(host.aliases ?? []), ...pods] };
   }
 
   /** Before the node's processes start. */
   onPoweredOn(node: string): Promise<void> {
     this.onChanged();
     return this.#inTurn(async () => {
+      await this.#cuts.onPoweredOn(node);
       this.#nodes.set(node, { routes: new PodRouteTable({ namespace: node }) });
       await this.#apply();
     });
@@ -107,7 +135,10 @@ export class NetworkPeers {
 
   /** Before the node's network goes. */
   onPoweredOff(node: string): Promise<void> {
-    return this.#inTurn(async () => void this.#nodes.delete(node));
+    return this.#inTurn(async () => {
+      this.#nodes.delete(node);
+      await this.#cuts.onPoweredOff(node);
+    });
   }
 
   async #addCluster(link: string, state: string): Promise<void> {
@@ -125,12 +156,10 @@ export class NetworkPeers {
 
   /** P1 */
   async #follow(name: string, peer: Peer, channel: LabChannel): Promise<void> {
-    const warn = (error: unknown): void =>
-      void this.supervisor.events.add({ code: "warning", subject: name, text: `has outdated routes: ${messageOf(error)}` });
     try {
       for await (const { routes } of channel.stream(supervisorMethods.watchPodRoutes, {})) {
         peer.podRoutes = new Map(Object.entries(routes));
-        await this.#inTurn(() => this.#apply()).catch(warn);
+        await this.#inTurn(() => this.#apply()).catch(this.#warn);
       }
     } catch {
       // Its supervisor has ended.
@@ -142,7 +171,7 @@ export class NetworkPeers {
       this.#peers.delete(name);
       await this.supervisor.forgetOutsider(name);
       await this.#apply();
-    }).catch(warn);
+    }).catch(this.#warn);
   }
 
   #inTurn<T>(change: () => Promise<T>): Promise<T> {

@@ -23,7 +23,8 @@ import { planTopology } from "../../../topology/topology.js";
 import { NodeVolumes } from "../../drivers/node-volumes.js";
 import { Hardships } from "../../faults/nodes-and-components/drivers/process-faults.js";
 import { type Command, LabSupervisor, logFileOf, stopGraceMs } from "../../supervision/drivers/lab-supervisor.js";
-import { Gateway } from "../network/drivers/gateway.js";
+import type { Link } from "../../supervision/partitions.js";
+import { absentGateway, Gateway, type ServiceGateway } from "../network/drivers/gateway.js";
 import { ingressArgs, ingressProcess } from "../network/drivers/ingress.js";
 import { BridgeNetwork } from "../network/drivers/lab-network.js";
 import { mountResolvConf } from "../network/drivers/lab-resolver.js";
@@ -53,7 +54,7 @@ export class Supervisor extends LabSupervisor {
     isGone: (initPid) => observeProcess(initPid) === "gone",
   });
   readonly systemPods: SystemPodServer | undefined = this.runs && new SystemPodServer(this, this.runs);
-  readonly gateway: Gateway;
+  readonly gateway: ServiceGateway;
   readonly ingress: Gateway;
   protected network: BridgeNetwork | undefined;
   readonly peers: NetworkPeers = new NetworkPeers(this);
@@ -79,7 +80,9 @@ export class Supervisor extends LabSupervisor {
       }),
       logFileOf: (name) => logFileOf(paths, name),
     });
-    this.gateway = new Gateway(this.#bridgeProcess("gateway/proxy", "proxy", Gateway.argsOf(paths, config)));
+    this.gateway = config.lacksServiceProxy
+      ? absentGateway
+      : new Gateway(this.#bridgeProcess("gateway/proxy", "proxy", Gateway.argsOf(paths, config)));
     this.ingress = new Gateway(this.#bridgeProcess("ingress", "ingress", ingressArgs(paths, config)), ingressProcess);
   }
 
@@ -93,6 +96,22 @@ export class Supervisor extends LabSupervisor {
 
   get podRoutes(): PodRoutes {
     return this.#podRoutes.current;
+  }
+
+  override get packets(): LabSupervisor["packets"] {
+    const { network, peers } = this;
+    return (
+      network && {
+        countBlocked: async (links) => ({ ...(await network.countBlocked(links)), ...(await peers.countBlocked(links)) }),
+        countPackets: (host, which) => network.countPackets(host, which),
+        checkDelay: () => network.checkDelay(),
+      }
+    );
+  }
+
+  protected override async block(links: readonly Link[]): Promise<void> {
+    await super.block(links);
+    await this.peers.setBlocked(links);
   }
 
   isPoweredOn(node: string): boolean {

@@ -42,15 +42,18 @@ export const parseCounters = (listing: string): [name: string, packets: number][
 
 const jumps = (matches: readonly string[]): string => matches.map((match) => `${match} jump loss;`).join(" ");
 
+/** Every interface sends these by itself. As hits they would show traffic where there was none. */
+const chatter = "icmpv6 type { nd-router-solicit, mld-listener-report, mld2-listener-report } accept;";
+
 /** The chains run before br_netfilter, which has priority 0 and skips other hooks of that priority, depending on their order. */
 export const formatBridgeTable = (ranges: Ranges): string => `table bridge lenj {
   chain blocked { }
   chain unheard { }
   chain unreached { }
   chain loss { }
-  chain input { type filter hook input priority -200; policy accept; jump unheard; ${jumps(lossyOf(ranges).fromHost)} }
-  chain output { type filter hook output priority -200; policy accept; jump unreached; ${jumps(lossyOf(ranges).toHost)} }
-  chain forward { type filter hook forward priority -200; policy accept; jump blocked; jump loss; }
+  chain input { type filter hook input priority -200; policy accept; ${chatter} jump unheard; ${jumps(lossyOf(ranges).fromHost)} }
+  chain output { type filter hook output priority -200; policy accept; ${chatter} jump unreached; ${jumps(lossyOf(ranges).toHost)} }
+  chain forward { type filter hook forward priority -200; policy accept; ${chatter} jump blocked; jump loss; }
 }`;
 
 /** Replaces the content of that table in one transaction. */

@@ -21,7 +21,7 @@ import { relayConnections } from "../../namespaces/network/drivers/relay.js";
 import type { HostFlow } from "../../namespaces/network/host-flows.js";
 import { ComponentRuns } from "../component-runs.js";
 import type { LabNetwork } from "../lab-network.js";
-import { Partitions } from "../partitions.js";
+import { type Link, Partitions } from "../partitions.js";
 import type { ApiServer } from "./api-faults.js";
 
 export const stopGraceMs = 5_000;
@@ -39,7 +39,7 @@ export abstract class LabSupervisor {
   readonly #processes = new Map<string, SupervisedProcess>();
   readonly partitions = new Partitions(
     () => this.hosts,
-    (links) => this.network?.setBlocked(links),
+    (links) => this.block(links),
   );
   readonly #closers: (() => void | Promise<void>)[] = [];
   readonly #replacement: StoreReplacement;
@@ -84,6 +84,11 @@ export abstract class LabSupervisor {
   /** Runs a program on the host of `spec`. Throws Error while that is powered off (L1). */
   protected abstract commandOf(spec: ProcessSpec, program: string, args: string[]): Command;
   protected onStarted(_process: string): void {}
+
+  /** Replaces all blocked links. */
+  protected async block(links: readonly Link[]): Promise<void> {
+    await this.network?.setBlocked(links);
+  }
 
   get config(): LabConfig {
     return this.#config;

@@ -1,11 +1,13 @@
 // Keeps the lab's routes to pods current. A node whose Node object is deleted registers again, and gets another pod CIDR.
 //
 // Pods are watched only once a CNI plugin may choose their addresses.
+
 import { type Clock, defined, delay, equalJSON, type Logger, Notifier, SystemRandom, TaskGroup } from "@lenj/base";
 import { type ApiClient, type Informer, InformerFactory, type InformerHandler, type KubeObject, resources } from "@lenj/client";
+import { isReady } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
 import { findSecondNetwork } from "../../../status/pod-network.js";
-import { planPodRoutes } from "../pod-routes.js";
+import { planPodRoutes, planServiceRoutes } from "../pod-routes.js";
 import type { LabSupervisor } from "./lab-supervisor.js";
 
 const retryMs = 1_000;
@@ -29,7 +31,7 @@ export function keepPodRoutes(supervisor: LabSupervisor, client: ApiClient, cloc
     onDelete: () => changes.notify(),
   });
   const nodes = informers.informer<corev1.Node>(resources.nodes, { labelSelector: "lenj.dev/fake!=true" });
-  nodes.addHandler(handlerFor((node) => [node.spec?.podCIDRs ?? [], findSecondNetwork(node) ?? ""]));
+  nodes.addHandler(handlerFor((node) => [node.spec?.podCIDRs ?? [], findSecondNetwork(node) ?? "", isReady(node)]));
   let pods: Informer<corev1.Pod> | undefined;
   const sync = async (): Promise<void> => {
     if (pods === undefined && (supervisor.config.lacksPodNetwork || nodes.lister.list().some(findSecondNetwork))) {
@@ -37,7 +39,8 @@ export function keepPodRoutes(supervisor: LabSupervisor, client: ApiClient, cloc
       pods.addHandler(handlerFor(({ metadata, status }) => [metadata?.deletionTimestamp ?? "", status ?? {}]));
       informers.start();
     }
-    await supervisor.setPodRoutes(planPodRoutes(supervisor.hosts, nodes.lister.list(), pods?.lister.list() ?? []));
+    const ofPods = planPodRoutes(supervisor.hosts, nodes.lister.list(), pods?.lister.list() ?? []);
+    await supervisor.setPodRoutes(new Map([...ofPods, ...planServiceRoutes(supervisor.config, nodes.lister.list())]));
   };
   informers.start();
   tasks.run("pod routes", async (signal) => {

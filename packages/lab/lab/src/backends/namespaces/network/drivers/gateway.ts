@@ -14,6 +14,11 @@ const readyMsMax = 30_000;
 const pollMs = 50;
 const stopGraceMs = 2_000;
 
+export type ServiceGateway = Pick<Gateway, "acquire" | "release" | "close">;
+
+/** Where the user installs the proxy, the lab's own would hide its failures. The bridge routes Services to a node instead. */
+export const absentGateway: ServiceGateway = { acquire: async () => {}, release: async () => {}, close: async () => {} };
+
 export class Gateway {
   readonly #process: SupervisedProcess;
   readonly #healthPort: number;

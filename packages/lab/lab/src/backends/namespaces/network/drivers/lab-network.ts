@@ -11,7 +11,7 @@ import { readFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import type { LinkQuality } from "@lenj/faults";
 import { run, tryRun } from "../../../../host/drivers/run.js";
-import { formatPrivacyRules } from "../../../../shared-network/plan.js";
+import { formatPrivacyRules, formatQuietPort, macAddressOf, publicAddressOf } from "../../../../shared-network/plan.js";
 import { addressPlan } from "../../../../topology/addresses.js";
 import type { LabConfig } from "../../../../topology/config.js";
 import { rangesOf } from "../../../../topology/ranges.js";
@@ -57,7 +57,7 @@ export class BridgeNetwork {
   /** Makes the bridge and the hosts' namespaces. The calling process must be in a network namespace of the lab's own. */
   static async create(hosts: readonly Host[], config: LabConfig, podRoutes: PodRouteTable): Promise<BridgeNetwork> {
     const created = new BridgeNetwork(config, await PacketFilter.create(rangesOf(config)), podRoutes);
-    const bridge = `link add ${addressPlan.bridge} ${created.filter.addressOption(bridgePort)} type bridge forward_delay 0`;
+    const bridge = `link add ${addressPlan.bridge} ${created.filter.addressOption(bridgePort, created.#fixedMacOf({ address: addressPlan.address, kind: "control-plane" }))} type bridge forward_delay 0`;
     await run("ip", ["-batch", "-"], { input: ["link set lo up", bridge, ...formatBridgeLines(config)].join("\n") });
     // What gets through, counted by pair of interfaces. Kernels that cannot do so have a lab without it.
     await tryRun("nft", ["-f", "-"], {
@@ -77,7 +77,7 @@ export class BridgeNetwork {
     await run("ip", ["-batch", "-"], {
       input: [
         `netns add ${host.name}`,
-        `link add ${link} type veth peer name eth0 ${this.filter.addressOption(link)} netns ${host.name}`,
+        `link add ${link} type veth peer name eth0 ${this.filter.addressOption(link, this.#fixedMacOf(host))} netns ${host.name}`,
         `link set ${link} master ${addressPlan.bridge} up`,
       ].join("\n"),
     });
@@ -94,8 +94,9 @@ export class BridgeNetwork {
     if (!this.filter.hasBridgeFamily) throw new Error("this kernel lacks the nftables bridge family. See `lenj doctor`.");
     await this.attach(host);
     await run("ip", ["link", "set", this.#interface(host.name), "type", "bridge_slave", "isolated", "on"]);
-    if (this.config.kind !== undefined)
-      await run("nsenter", [`--net=/run/netns/${host.name}`, "nft", "-f", "-"], { input: formatPrivacyRules() });
+    if (this.config.kind === undefined) return;
+    await run("nsenter", [`--net=/run/netns/${host.name}`, "nft", "-f", "-"], { input: formatPrivacyRules() });
+    await run("nft", ["-f", "-"], { input: formatQuietPort(this.#interface(host.name), this.config) });
   }
 
   /** Moves a link, which came into this namespace, to such a bridge. */
@@ -242,6 +243,11 @@ export class BridgeNetwork {
   /** Where packets to a host and from it leave for its link. */
   #ends(name: string): LinkEnd[] {
     return [{ device: this.#interface(name) }, { device: "eth0", namespace: name }];
+  }
+
+  #fixedMacOf({ address, kind }: Pick<Host, "address" | "kind">): string | undefined {
+    if (this.config.kind === undefined || address === "") return undefined;
+    return macAddressOf(kind === "node" ? address : publicAddressOf(address, this.config));
   }
 
   #port(host: string): string {

@@ -5,7 +5,7 @@ import type { Clock, Random } from "@lenj/base";
 import { type ApiClient, InformerFactory, objectName, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { changedPorts, portsOf, type ServicePort } from "../load-balancer-ports.js";
-import type { Gateway } from "./gateway.js";
+import type { ServiceGateway } from "./gateway.js";
 
 export class LoadBalancerPorts {
   readonly #wanted = new Map<string, ServicePort>();
@@ -16,7 +16,7 @@ export class LoadBalancerPorts {
   #told: Promise<void> = Promise.resolve();
 
   constructor(
-    readonly gateway: Gateway,
+    readonly gateway: ServiceGateway,
     ports: { readonly client: ApiClient; readonly clock: Clock; readonly random: Random },
   ) {
     this.#informers = new InformerFactory(ports);

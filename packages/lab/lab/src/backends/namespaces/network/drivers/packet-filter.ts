@@ -34,8 +34,8 @@ export class PacketFilter {
   }
 
   /** The option of `ip link add` for the interface behind a port, which keeps its MAC address through a reboot, as its peers expect. */
-  addressOption(port: string): string {
-    if (!this.#macs.has(port)) this.#macs.set(port, `02${randomBytes(5).toString("hex").replace(/../g, ":$&")}`);
+  addressOption(port: string, fixed?: string): string {
+    if (!this.#macs.has(port)) this.#macs.set(port, fixed ?? `02${randomBytes(5).toString("hex").replace(/../g, ":$&")}`);
     return `address ${this.#macs.get(port)}`;
   }
 
