@@ -1,12 +1,14 @@
 // docs/reference/kind-settings.md
 import { readdirSync, writeFileSync } from "node:fs";
 import { busyboxLayer, RealRegistry, registryLogin } from "@lenj/runtime/testing";
+import { writeToolImage } from "./image-archive.js";
 import { describeLab } from "./lab.js";
 import { Reader } from "./reader.js";
 
 const clusterFile = `
 kind: Cluster
 apiVersion: kind.x-k8s.io/v1alpha4
+networking: { dnsSearch: [search.test] }
 kubeadmConfigPatches: ["{ kind: ClusterConfiguration, networking: { dnsDomain: corp.test } }"]
 nodes:
   - role: control-plane
@@ -39,7 +41,9 @@ describeLab("settings of a kind cluster", () => {
   it("has the user's domain in DNS, in the API server's certificate and in its tokens", async () => {
     await run("web", "lenj.local/web:1", "kind-worker", "IfNotPresent");
     await waitUntilReady("web");
-    expect(await reader.type("kubectl exec web -- cat /etc/resolv.conf")).toContain("search default.svc.corp.test svc.corp.test corp.test");
+    expect(await reader.type("kubectl exec web -- cat /etc/resolv.conf")).toContain(
+      "search default.svc.corp.test svc.corp.test corp.test search.test\n",
+    );
     const ca = "fs.readFileSync('/var/run/secrets/kubernetes.io/serviceaccount/ca.crt')";
     const get = `https.get('https://kubernetes.default.svc.corp.test/readyz', { ca: ${ca} }, (body) => body.pipe(process.stdout))`;
     expect(await reader.type(`kubectl exec web -- node -e "${get}"`)).toBe("ok");
@@ -55,6 +59,18 @@ describeLab("settings of a kind cluster", () => {
     await run("without", `${registry.host}/app:1`, "kind-control-plane", "Always");
     await waitUntilReady("with");
     await waitForReason("without", "ImagePullBackOff");
+  }, 300_000);
+
+  it("loads an image for only some nodes, and then another for all", async () => {
+    await reader.type(`lenj kind load image-archive ${writeToolImage(reader.folder, "one")} --nodes kind-worker`);
+    await run("here", "example.com/tool:1", "kind-worker", "Never");
+    await run("there", "example.com/tool:1", "kind-control-plane", "Never");
+    await waitUntilReady("here");
+    await waitForReason("there", "ErrImageNeverPull");
+    await reader.type(`lenj kind load image-archive ${writeToolImage(reader.folder, "two")}`);
+    await run("again", "example.com/tool:1", "kind-worker", "Never");
+    await waitUntilReady("again");
+    expect(await reader.type("for pod in here again; do kubectl exec $pod -- /busybox cat /version; done")).toBe("onetwo");
   }, 300_000);
 
   it("keeps the store's data in a mount, which outlives the cluster", async () => {

@@ -1,4 +1,4 @@
-// `lenj kind load`: images from Docker, Podman or an archive, for all nodes.
+// `lenj kind load`: images from Docker, Podman or an archive.
 import { execFile } from "node:child_process";
 import { createReadStream, createWriteStream, mkdtempSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -22,10 +22,10 @@ async function openStore({ name, nodes = [] }: LoadOptions, log: Log): Promise<I
   const all = nodeNamesOf(lab);
   const unknown = nodes.find((node) => !all.includes(node));
   if (unknown !== undefined) throw new Error(`unknown node: "${unknown}"`);
-  if (nodes.length > 0 && all.some((node) => !nodes.includes(node)))
-    throw new Error("Lenj does not support --nodes for only some nodes, because all nodes share the loaded images. Remove --nodes.");
-  return new ImageStore(`${lab.paths.state}/registry`);
+  return new ImageStore(`${lab.paths.state}/registry`, nodes);
 }
+
+const describeLoad = (image: string, { nodes }: ImageStore): string => `Image: "${image}" loaded for ${nodes.join(", ") || "all nodes"}.`;
 
 export async function loadArchives(archives: readonly string[], options: LoadOptions, log: Log): Promise<void> {
   for (const archive of archives)
@@ -40,7 +40,7 @@ export async function loadArchives(archives: readonly string[], options: LoadOpt
       const before = store.names();
       for (const name of await loadArchive(store, path)) {
         await followPodmanName(store, name, before);
-        log(`Image: "${name}" loaded for all nodes.`);
+        log(describeLoad(name, store));
       }
     }
   });
@@ -78,7 +78,7 @@ export async function loadImages(given: readonly string[], options: LoadOptions,
       });
       if (engine === "podman" && !image.includes("@")) await loadArchive(store, archive);
       rmSync(archive);
-      log(`Image: "${image}" loaded for all nodes.`);
+      log(describeLoad(image, store));
     }
   });
 }

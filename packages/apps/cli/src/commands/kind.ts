@@ -74,7 +74,7 @@ export function addKind(program: Command): void {
   const internal = ["--internal", "name the address at which pods of all kind clusters reach the API server"] as const;
   const nodes = [
     "--nodes <names>",
-    "nodes that get the image; it must name all of them",
+    "nodes that get the image (default: all)",
     (text: string, before: string[] = []) => [...before, ...text.split(",")],
   ] as const;
   const [lifecycle, reading, loading] = [

@@ -153,6 +153,15 @@ it("keeps a store's data on the host if its node has that directory in a mount",
   });
 });
 
+it.each([
+  ["[]", []],
+  ["[.]", []],
+  ["[a.test, B.test.]", ["a.test", "B.test."]],
+  ["null", undefined],
+])("reads the search domains %s", (text, expected) =>
+  expect(convert(`networking: { dnsSearch: ${text} }`).flags.kind.dnsSearch).toEqual(expected),
+);
+
 it("refuses all settings that it cannot honour at once", () =>
   expect(
     convert(`
@@ -175,7 +184,6 @@ it.each([
   ["nodes: [{}, {}]", "1, 3 or 5 nodes, but has 2"],
   ["networking: { ipFamily: ipv6 }", "IPv6-only"],
   ["networking: { kubeProxyMode: ipvs }", "networking.kubeProxyMode"],
-  ["networking: { dnsSearch: [] }", "networking.dnsSearch"],
   [patched("kind: InitConfiguration, skipPhases: [preflight, addon/coredns]"), "skipPhases[1]"],
   [patched("kind: ClusterConfiguration, apiServer: { extraArgs: [{ name: unknown, value: a }] }"), "extraArgs[0] (unknown)"],
   [patched("kind: ClusterConfiguration, apiServer: { extraVolumes: [{ hostPath: /a, mountPath: /etc/hosts }] }"), "mountPath"],
@@ -264,6 +272,7 @@ it.each([
   [`name: ${"a".repeat(50)}`, "at most 63 characters"],
   ["nodes: [{ role: worker }]", "must have at least one control-plane node"],
   [patched("kind: ClusterConfiguration, networking: { dnsDomain: Corp_ }"), "networking.dnsDomain must be a domain name"],
+  ["networking: { dnsSearch: [a b] }", '"a b" is not a valid domain'],
   ["nodes: 3", "nodes must be a list"],
   ["nodes: [worker]", "nodes[0] must be a mapping"],
   ["nodes: [{ lables: }]", 'unknown field nodes[0].lables. Did you mean "labels"?'],

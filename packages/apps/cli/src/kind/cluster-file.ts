@@ -51,13 +51,14 @@ export function convertClusterFile(text: string | undefined, request: ClusterReq
   convertClusterPatches(cluster, nodes, { version: kubernetesVersion ?? request.defaultVersion, logDirectoryOf, settings }, lab);
   convertContainerdPatches(cluster);
   const mapped = nodes.flatMap((node) => convertPortMappings(node, "0.0.0.0"));
-  const { isDualStack, api } = convertNetworking(cluster, lab);
+  const { isDualStack, api, dnsSearch } = convertNetworking(cluster, lab);
   const { listenAddress, hostPort } = api.mapping;
   const isOwnListener = listenAddress === "127.0.0.1";
   const kind: KindCluster = {
     name,
     controlPlanes,
     ...settings,
+    ...defined({ dnsSearch }),
     portMappings: [...mapped, ...(isOwnListener ? [] : [api])].map(({ mapping }) => mapping),
     certSANs: [
       ...settings.certSANs,

@@ -32,22 +32,37 @@ export function convertSubnets(networking: Mapping, lab: Conversion): void {
   }
 }
 
-export function convertNetworking(cluster: Mapping, lab: Conversion): { readonly isDualStack: boolean; readonly api: HostListener } {
+interface Networking {
+  readonly isDualStack: boolean;
+  readonly api: HostListener;
+  /** An empty list is a setting too. */
+  readonly dnsSearch: readonly string[] | undefined;
+}
+
+/** As in Docker, a dot stands for no domain. */
+function readSearchDomains(list: unknown): string[] | undefined {
+  if (!Array.isArray(list)) return undefined;
+  const domains = list.map(textOf).filter((domain) => domain !== ".");
+  const invalid = domains.find((domain) => !isDomainName(domain.toLowerCase().replace(/\.$/, "")));
+  if (invalid !== undefined) throw new Error(`networking.dnsSearch: ${JSON.stringify(invalid)} is not a valid domain`);
+  return domains;
+}
+
+export function convertNetworking(cluster: Mapping, lab: Conversion): Networking {
   const networking = mappingOf(cluster["networking"]);
   const family = textOf(networking["ipFamily"]) || "ipv4";
   if (family === "ipv6") lab.refuse("networking.ipFamily", "a cluster cannot be IPv6-only; use dual");
   else if (family !== "ipv4" && family !== "dual") throw new Error(`invalid ipFamily: ${family}`);
   const listenAddress = readAddress(networking, "apiServerAddress", "networking", "127.0.0.1");
   const hostPort = readPort(networking, "apiServerPort", "networking");
-  // An empty list is a setting too.
-  if (Array.isArray(networking["dnsSearch"])) lab.refuse("networking.dnsSearch", "nodes have the host's search domains");
+  const dnsSearch = readSearchDomains(networking["dnsSearch"]);
   consume(true, networking, "ipFamily", "apiServerAddress", "apiServerPort", "dnsSearch");
   convertSubnets(networking, lab);
   if (meaningOf(networking["disableDefaultCNI"]) === true) lab.set("pod-network", false);
   if (textOf(networking["kubeProxyMode"]) === "none") lab.set("service-proxy", false);
   consumeMatching(networking, sameAsLab);
   const mapping: PortMapping = { listenAddress, hostPort, protocol: "tcp", node: 1, nodePort: apiserverPorts.rest };
-  return { isDualStack: family === "dual", api: { path: "networking.apiServerAddress and apiServerPort", mapping } };
+  return { isDualStack: family === "dual", dnsSearch, api: { path: "networking.apiServerAddress and apiServerPort", mapping } };
 }
 
 export function convertPortMappings({ fields, ordinal, path: nodePath }: ClusterNode, byDefault: string): HostListener[] {

@@ -37,7 +37,8 @@ export function convertKind(cluster: Mapping, lab: Conversion, portMin: number):
   convertClusterPatches(cluster, nodes, { version: version ?? lab.host.defaultVersion }, lab);
   for (const { path, name, binds } of nodes) if (name === undefined) refuseUnusedMounts(path, binds, lab);
   convertContainerdPatches(cluster);
-  const { isDualStack, api } = convertNetworking(cluster, lab);
+  const { isDualStack, api, dnsSearch } = convertNetworking(cluster, lab);
+  if (dnsSearch !== undefined) lab.refuse("networking.dnsSearch", "the nodes of an ordinary lab have the host's search domains");
   if (isDualStack) lab.set("ip-families", "ipv4,ipv6");
   if (api.mapping.hostPort > 0) lab.set("port", api.mapping.hostPort);
   if (api.mapping.listenAddress !== loopback) lab.refuse("networking.apiServerAddress", `a lab listens on ${loopback}`);

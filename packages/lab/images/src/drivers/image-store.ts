@@ -32,6 +32,7 @@ import {
   writeDurably,
 } from "@lenj/base/durable";
 import { type Descriptor, formatImageReference, isSha256, type Manifest, parseImageReference, resolveImage } from "@lenj/runtime/core";
+import { keysOf, namesOn, planChanges } from "../node-names.js";
 import { removeAbandoned } from "./blob-files.js";
 
 export type { Descriptor, Manifest };
@@ -60,7 +61,11 @@ export const mediaTypes = {
 } as const;
 
 export class ImageStore {
-  constructor(readonly folder: string) {
+  /** With `nodes`, names are set for only these, and read as the first sees them. */
+  constructor(
+    readonly folder: string,
+    readonly nodes: readonly string[] = [],
+  ) {
     makeDirectory(`${folder}/blobs`, 0o755);
   }
 
@@ -100,7 +105,7 @@ export class ImageStore {
   }
 
   /** Digests of everything that `images` consist of; by default, all named images. */
-  usedDigests(images: readonly Descriptor[] = Object.values(this.names())): Set<string> {
+  usedDigests(images: readonly Descriptor[] = Object.values(this.#stored())): Set<string> {
     const used = new Set<string>();
     const visit = ({ digest }: Descriptor): void => {
       if (used.has(digest)) return;
@@ -196,6 +201,11 @@ export class ImageStore {
 
   /** All names: "registry/repository:tag" to manifest descriptor. */
   names(): Readonly<Record<string, NamedImage>> {
+    const [node] = this.nodes;
+    return node === undefined ? this.#stored() : namesOn(this.#stored(), node);
+  }
+
+  #stored(): Readonly<Record<string, NamedImage>> {
     return readStateFile<Record<string, NamedImage>>(this.namesFile, "Run `lenj up` to repair it.") ?? {};
   }
 
@@ -217,8 +227,9 @@ export class ImageStore {
     // I2, for blobs that are hard links.
     syncPath(`${this.folder}/blobs`);
     return withLock(`${this.namesFile}.lock`, () => {
-      const names = this.names();
-      writeDurably(this.namesFile, JSON.stringify({ ...names, ...change(names) }, null, 1), { mode: 0o644 });
+      const stored = this.#stored();
+      const changes = planChanges(stored, change(this.names()), this.nodes);
+      writeDurably(this.namesFile, JSON.stringify({ ...stored, ...changes }, null, 1), { mode: 0o644 });
     });
   }
 
@@ -233,14 +244,15 @@ export class ImageStore {
 
   /** Removes a name, and the blobs that no other name needs. Throws Error if there is no such image, or if it is one of Lenj's own. */
   async remove(name: string): Promise<void> {
-    const image = this.names()[name];
-    if (image === undefined) throw new Error(`Cannot remove ${name}: the lab has no such image. \`lenj image list\` shows the names.`);
-    if (isBuiltIn(name, image)) throw new Error(`Cannot remove ${name}: it is built into every lab.`);
+    const names = this.names();
+    const images = keysOf(names, name).flatMap((key) => names[key] ?? []);
+    if (images.length === 0) throw new Error(`Cannot remove ${name}: the lab has no such image. \`lenj image list\` shows the names.`);
+    if (images.some((image) => isBuiltIn(name, image))) throw new Error(`Cannot remove ${name}: it is built into every lab.`);
     await this.updateName(name, () => undefined);
     // I2: an image that is being loaded may share them.
     await withLock(`${this.namesFile}.lock`, () => {
       const used = this.usedDigests();
-      for (const digest of this.usedDigests([image])) if (!used.has(digest)) this.removeBlob(digest);
+      for (const digest of this.usedDigests(images)) if (!used.has(digest)) this.removeBlob(digest);
     });
   }
 

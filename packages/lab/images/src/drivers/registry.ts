@@ -24,6 +24,8 @@ export interface RegistryOptions {
   readonly address: string;
   readonly port: number;
   readonly folder: string;
+  /** The name of the node at a client's address, for the images that only some nodes have. */
+  readonly findNode?: (address: string) => string | undefined;
   /** What to do about a missing image that no registry was asked for. */
   readonly advice?: string;
   /** Pulls an image from its own registry. */
@@ -34,9 +36,8 @@ export interface RegistryOptions {
 
 /** Serves the images of a directory. Returns the function that stops the server. */
 export async function serveRegistry(options: RegistryOptions): Promise<() => Promise<void>> {
-  const store = new ImageStore(options.folder);
   const server = createServer((request, response) => {
-    respond(store, request, response, options).catch((error: unknown) => sendFailure(response, error));
+    respond(request, response, options).catch((error: unknown) => sendFailure(response, error));
   });
   if (options.onConnection !== undefined) server.on("connection", options.onConnection);
   const close = closerOf(server);
@@ -44,7 +45,9 @@ export async function serveRegistry(options: RegistryOptions): Promise<() => Pro
   return close;
 }
 
-async function respond(store: ImageStore, request: IncomingMessage, response: ServerResponse, options: RegistryOptions): Promise<void> {
+async function respond(request: IncomingMessage, response: ServerResponse, options: RegistryOptions): Promise<void> {
+  const node = options.findNode?.(request.socket.remoteAddress ?? "");
+  const store = new ImageStore(options.folder, node === undefined ? [] : [node]);
   const url = requestURL(request);
   const pushed = new PushedImages(options.folder);
   const [, repository = "", kind, reference = ""] = /^\/v2\/(.+)\/(manifests|blobs)\/([^/]+)$/.exec(url.pathname) ?? [];

@@ -133,6 +133,8 @@ export interface KindCluster {
   readonly certSANs?: readonly string[];
   /** The domain of its Services. Undefined: cluster.local. */
   readonly dnsDomain?: string;
+  /** The search domains of its nodes. Undefined: the host's. */
+  readonly dnsSearch?: readonly string[];
   /** Where control plane nodes serve the store's metrics. Undefined: at the store's own port. */
   readonly storeMetricsPort?: number;
   /** The API server's HOST:PORT in the exported kubeconfig, unless that is the lab's own port. A port mapping serves it. */
@@ -196,6 +198,7 @@ export interface RemoteLink {
   /** As `podSubnet` and `serviceSubnet` of the lab. */
   readonly podCIDR: string;
   readonly serviceCIDR?: string;
+  readonly dnsDomain?: string;
   readonly lacksPodNetwork?: true;
   readonly lacksServiceProxy?: true;
   readonly hasIPv6?: true;

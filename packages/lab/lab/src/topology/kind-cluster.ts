@@ -23,7 +23,8 @@ export function kindNodeName(ordinal: number, { name, controlPlanes }: KindClust
 /** The name under which pods of all kind clusters on this host reach the API server of one. */
 export const internalNameOf = (name: string): string => `${name}-control-plane`;
 
-export const clusterDomainOf = ({ kind }: Pick<LabConfig, "kind">): string => kind?.dnsDomain ?? addressPlan.clusterDomain;
+export const clusterDomainOf = ({ kind, member }: Pick<LabConfig, "kind" | "member">): string =>
+  (kind ?? member?.link)?.dnsDomain ?? addressPlan.clusterDomain;
 
 /** What its listener is called between `lenj up` and the supervisor. */
 export const mappingListener = (position: number): string => `mapping-${position}`;

@@ -6,7 +6,12 @@ import type { KindNode } from "./nodes.js";
 const syntax = "namespace,n= quiet,q all-platforms digests snapshotter= local no-unpack";
 
 /** Resolves with false for any other command. `pid` is a process of the node. */
-export async function serveCtr({ cluster, lab }: KindNode, pid: number, args: readonly string[], hasInput: boolean): Promise<boolean> {
+export async function serveCtr(
+  { cluster, lab, name: node }: KindNode,
+  pid: number,
+  args: readonly string[],
+  hasInput: boolean,
+): Promise<boolean> {
   const line = parseCommandLine(args, syntax);
   const [noun = "", verb = "", ...files] = line.operands;
   if (line.others.length > 0 || valueOf(line, "namespace") !== "k8s.io" || !["images", "image", "i"].includes(noun)) return false;
@@ -19,6 +24,6 @@ export async function serveCtr({ cluster, lab }: KindNode, pid: number, args: re
   }
   if (!["ls", "list"].includes(verb) || files.length > 0 || !isSet(line, "quiet")) return false;
   const { ImageStore } = await import("@lenj/images/store");
-  for (const name of Object.keys(new ImageStore(`${lab.paths.state}/registry`).names()).sort()) process.stdout.write(`${name}\n`);
+  for (const name of Object.keys(new ImageStore(`${lab.paths.state}/registry`, [node]).names()).sort()) process.stdout.write(`${name}\n`);
   return true;
 }

@@ -136,7 +136,7 @@ export class RemoteHostController {
       address: remoteNodeAddress(ordinal),
       apiserver: clusterAddress(config),
       podCIDR: config.podSubnet ?? rangesOf(config).pods[0],
-      ...defined({ serviceCIDR: config.serviceSubnet, hasIPv6: config.hasIPv6, clock: config.clock }),
+      ...defined({ serviceCIDR: config.serviceSubnet, dnsDomain: config.kind?.dnsDomain, hasIPv6: config.hasIPv6, clock: config.clock }),
       ...defined({ lacksPodNetwork: config.lacksPodNetwork, lacksServiceProxy: config.lacksServiceProxy }),
     };
     const text = JSON.stringify(link);

@@ -7,6 +7,7 @@ import { type PullRequestQueue, serveLocalRegistry, serveRegistry } from "@lenj/
 import { run } from "../../../host/drivers/run.js";
 import type { Lab } from "../../../state/drivers/lab-state.js";
 import { addressPlan } from "../../../topology/addresses.js";
+import { nodesOf } from "../../../topology/nodes.js";
 import { checkClient } from "./local-clients.js";
 
 /** For a lab that does not pull through. */
@@ -29,7 +30,8 @@ export async function serveRegistries(lab: Lab, pulls: PullRequestQueue, onHost:
   if (onHost !== undefined) closers.push(serveLocalRegistry(onHost, folder, { checkClient: (socket) => checkClient(paths, socket) }));
   const { address, registryPort: port, registryPushPort } = addressPlan;
   const { registryLogins } = config;
-  closers.push(await serveRegistry({ address, port, folder, advice, registryLogins, fetch: (request) => pulls.want(request) }));
+  const findNode = (client: string): string | undefined => nodesOf(config).find((node) => node.address === client)?.name;
+  closers.push(await serveRegistry({ address, port, folder, findNode, advice, registryLogins, fetch: (request) => pulls.want(request) }));
   await serveInside(address, registryPushPort);
   if (config.kind !== undefined && hostPort !== undefined) {
     await run("ip", ["-batch", "-"], { input: `link set lo up\nroute replace local ${kindRegistry.address} dev lo\n` });

@@ -11,6 +11,8 @@ it("reads the host's name servers, and replaces them for nodes", () => {
     "# nameserver 192.0.2.1\nsearch x\nnameserver 127.0.0.53 # stub\nnameserver fe80::1%eth0\nnameserver dns.example\noptions edns0\n";
   expect([parseNameServers(text), parseNameServers("")]).toEqual([["127.0.0.53", "fe80::1%eth0"], ["127.0.0.1"]]);
   expect(replaceNameServers(text, ["10.200.0.53"])).toBe("nameserver 10.200.0.53\nsearch x\noptions edns0\n");
+  expect(replaceNameServers(text, [], ["a.test", "b.test"])).toBe("search a.test b.test\noptions edns0\n");
+  expect(replaceNameServers(text, [], [])).toBe("options edns0\n");
 });
 
 it("tells a missing relay from a missing route", () => {

@@ -50,10 +50,11 @@ export function formatHostRoutes(config: LabConfig): string {
   ].join("\n");
 }
 
-/** The host's resolv.conf(5) with other servers. */
-export function replaceNameServers(text: string, servers: readonly string[]): string {
-  const kept = text.split("\n").filter((line) => /^(search|domain|options)\s/.test(line));
-  return [...servers.map((server) => `nameserver ${server}`), ...kept, ""].join("\n");
+/** The host's resolv.conf(5) with other servers, and with `searches` in place of its search domains. */
+export function replaceNameServers(text: string, servers: readonly string[], searches?: readonly string[]): string {
+  const kept = text.split("\n").filter((line) => (searches === undefined ? /^(search|domain|options)\s/ : /^options\s/).test(line));
+  const search = searches?.length ? [`search ${searches.join(" ")}`] : [];
+  return [...servers.map((server) => `nameserver ${server}`), ...search, ...kept, ""].join("\n");
 }
 
 /** As in resolv.conf(5), a file without servers means the local one. */

@@ -14,7 +14,8 @@ const systemFile = "/etc/resolv.conf";
 /** On the host, before each start. */
 export function writeResolvConf({ config, paths }: Lab): void {
   const servers = ordinals(dnsReplicasOf(config)).map(dnsAddress);
-  if (reachesHost(config)) writeFileSync(resolvConfOf(paths), replaceNameServers(readSystemFile(systemFile), servers));
+  if (reachesHost(config))
+    writeFileSync(resolvConfOf(paths), replaceNameServers(readSystemFile(systemFile), servers, config.kind?.dnsSearch));
 }
 
 /** Where /etc/resolv.conf points, if that is in /run, as with systemd-resolved. A lab and each of its nodes have their own /run. */
