@@ -106,7 +106,7 @@ function socksOptionsOf(proxy: string): object | undefined {
 
 /** Connections of one pull. `authority` is the registry's own CA, PEM, trusted in addition to the host's CAs. */
 export class RegistryConnections {
-  readonly #plain = new (loadUndici().Agent)({ connect: { lookup: lookupHost, ...connecting } });
+  readonly #plain: Dispatcher;
   /** By the proxy that they go through, and the server name if that is fixed. */
   readonly #agents = new Map<string, Dispatcher>();
   /** Selects the proxy for each request, because a redirect may lead to a host with another one. */
@@ -116,7 +116,9 @@ export class RegistryConnections {
     private readonly authority: string | undefined,
     private readonly environment: Environment = process.env,
     private readonly tls: RegistryTLS = {},
+    private readonly lookup: LookupFunction = lookupHost,
   ) {
+    this.#plain = new (loadUndici().Agent)({ connect: { lookup, ...connecting } });
     this.dispatcher = this.#plain.compose((dispatch) => (options, handler) => {
       const url = new URL(options.origin ?? "");
       const proxy = proxyFor(url, environment);
@@ -144,7 +146,7 @@ export class RegistryConnections {
       ...client,
     });
     const proxyTls = { secureContext, ...connecting };
-    const tls = { ...proxyTls, rejectUnauthorized: !isInsecure, lookup: lookupHost, ...defined({ servername, checkServerIdentity }) };
+    const tls = { ...proxyTls, rejectUnauthorized: !isInsecure, lookup: this.lookup, ...defined({ servername, checkServerIdentity }) };
     const { Agent, ProxyAgent } = loadUndici();
     // Tunnels are for HTTPS; many proxies refuse them for plain HTTP.
     const agent =

@@ -5,6 +5,7 @@
 // S2. The registry's CAs also count for its token service and for the targets of its redirects, as with containerd.
 // Source: OCI distribution specification; docker's token authentication.
 
+import { lookup } from "node:dns";
 import { STATUS_CODES } from "node:http";
 import { readWhole } from "@lenj/base";
 import type { Dispatcher } from "undici";
@@ -171,7 +172,8 @@ export class RegistrySession {
     const other = url.host === this.#host ? undefined : readRegistryCertificates(url.host, this.certificatesDirectory);
     const authorities = [own.ca, other?.ca, this.host.configured?.ca].filter((ca) => ca !== undefined).join("\n");
     const tls = { client: other?.client ?? own.client, isInsecure: this.host.isInsecure === true };
-    const connections = new RegistryConnections(authorities || undefined, process.env, tls);
+    // A hosts.toml may name a container, also one below localhost.
+    const connections = new RegistryConnections(authorities || undefined, process.env, tls, this.host.configured && lookup);
     this.#connections.set(url.host, connections);
     return connections;
   }

@@ -59,9 +59,7 @@ export class NetworkClient {
     const own = lab !== undefined && !isCluster(lab.paths.state, lab.config.kind) ? lab : undefined;
     const helper = [process.execPath, ...nodeArgs(["helper"], programFile("lab/dist/bin/host-helper.js")), clientMark, "bind"];
     const client = await withNetworkLock(async () => {
-      const binder = await SocketBinder.start(
-        asRootBeside(own ? readLabPid(own) : findNeighbour(), [...inNewNetwork, ...helper]).flat(),
-      );
+      const binder = await SocketBinder.start(asRootBeside(own ? readLabPid(own) : findNeighbour(), [...inNewNetwork, ...helper]).flat());
       const address = addClient(own ? `${own.paths.sockets}/clients` : sharedClientsDirectory(), binder.pid);
       return new NetworkClient(binder, address, own ? () => [own] : runningClusters);
     });
