@@ -98,6 +98,11 @@ codes:
       In a lab with `--no-pod-network`, or a kind cluster with `disableDefaultCNI`, the node has no usable configuration in `/etc/cni/net.d`, or lacks a plugin
       that it names. Only pods with `hostNetwork` start there. This is a warning.
     remedy: Install a [CNI plugin](network-settings.md#cni-plugins). If you have, look at its pod on that node.
+  load-balancer-address-taken:
+    example: Service default/web has the address 10.200.8.1, in a range that the lab uses itself
+    meaning: >-
+      Another load balancer, such as MetalLB, chose an address that each kind cluster keeps to itself. Other clusters and `lenj run` do not reach it. This is a warning.
+    remedy: Give that load balancer a [free range](kind-settings.md#the-shared-network).
   two-pod-networks:
     example: on node-1, pods do not use /etc/cni/net.d/10-mine.conflist, because /etc/cni/net.d/10-lenj.conflist comes first
     meaning: >-

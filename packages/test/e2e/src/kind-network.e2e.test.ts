@@ -55,6 +55,9 @@ describeLab("two kind clusters", () => {
     expect(west.pod + west.service).toMatch(/\/10\.20\..*\/10\.21\.0\./);
     await untilFromPod(west.nodePort);
     await untilFromPod(west.balancer);
+    const probes = [{ name: "west", http: west.nodePort }];
+    writeFileSync(`${reader.folder}/names.json`, JSON.stringify({ name: "names", duration: "1s", probes }));
+    expect(await reader.type("lenj --name kind-east experiment run names.json")).toContain("PASSED");
     expect(await Promise.all([fromPod(west.pod), fromPod(west.service), fromHost(west.pod)])).toEqual(Array(3).fill("failed\n"));
     expect(await fromHost(west.balancer)).toMatch(/^10\./);
   }, 300_000);

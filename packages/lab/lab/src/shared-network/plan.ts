@@ -1,7 +1,7 @@
 // The network that a user's kind clusters share, and on which programs of the host can be clients. Pure.
 //
 // S1. All clusters have the same subnet. Each has a block of addresses that no other running cluster has: those of its nodes, of its load
-//     balancers, and a public address for each other host. The rest of the subnet is private, and the same in all clusters.
+//     balancers, and a public address for each other host. Its other addresses are private, and the same in all clusters.
 // S2. Nothing with a private sender leaves a cluster, not even ARP.
 // S3. Two clusters route each other's pods and Services only while each names the other.
 
@@ -48,34 +48,35 @@ export const loadBalancerRangeOf = (config: Placed): string =>
 
 export const nodeRangeOf = (config: Placed): string => `${nodeAddress(0, config)}/24`;
 
-/** S1. The control plane, nodes on other hosts, group nodes, Gateways and fake nodes. */
-export const privateRanges: readonly string[] = [
+/** S1. Those of the control plane and of Gateways, and of whatever further nodes the lab has. Users may announce all others. */
+export const privateRangesOf = ({ joinAddress, nodeGroups, fakeNodes }: LabConfig): string[] => [
   `${hostAddressAt(0, 0)}/25`,
-  `${hostAddressAt(2, 0)}/23`,
-  `${groupNodeAddress(0)}/24`,
   addressPlan.gatewayRange,
-  labRanges.fakeNodes,
-  labRanges.fakeGroupNodes,
+  ...(joinAddress === undefined ? [] : [`${hostAddressAt(2, 0)}/23`]),
+  ...(nodeGroups === undefined ? [] : [`${groupNodeAddress(0)}/24`, labRanges.fakeGroupNodes]),
+  ...(fakeNodes === undefined ? [] : [labRanges.fakeNodes]),
 ];
 
-const isPrivate = (address: string): boolean => privateRanges.some((range) => isInRange(address, range));
+export const isPrivate = (address: string, config: LabConfig): boolean =>
+  privateRangesOf(config).some((range) => isInRange(address, range));
 
 /** S2. For nft beside the bridge through which a cluster reaches another, or the clients. */
-export function formatPrivacyRules(): string {
+export function formatPrivacyRules(config: LabConfig): string {
+  const ipv4 = privateRangesOf(config).join(", ");
   const ipv6 = [0, 2, 3, 4].map((third) => `${addressIPv6Of(hostAddressAt(third, 0))}/112`);
   return `table bridge lenj {
   chain forward {
     type filter hook forward priority -200;
-    arp saddr ip { ${privateRanges.join(", ")} } drop
-    ip saddr { ${privateRanges.join(", ")} } drop
+    arp saddr ip { ${ipv4} } drop
+    ip saddr { ${ipv4} } drop
     ip6 saddr { ${ipv6.join(", ")} } drop
   }
 }\n`;
 }
 
 /** For nft beside the lab's bridge. Questions for the cluster's own addresses do not go to `port`, where a partition would count them. */
-export function formatQuietPort(port: string, config: Placed): string {
-  const rule = `oifname "${port}" arp daddr ip { ${[...privateRanges, nodeRangeOf(config)].join(", ")} } drop`;
+export function formatQuietPort(port: string, config: LabConfig): string {
+  const rule = `oifname "${port}" arp daddr ip { ${[...privateRangesOf(config), nodeRangeOf(config)].join(", ")} } drop`;
   const chainOf = (hook: string): string => `chain ${hook} { type filter hook ${hook} priority -250; ${rule}; }`;
   return `table bridge lenj-quiet {\n${chainOf("forward")}\n${chainOf("output")}\n}\n`;
 }
@@ -105,7 +106,7 @@ export function planPeerRoutes(own: ClusterConfig, peer: ClusterConfig, podRoute
   const viaFirstNode = (range: string): [string, string] => [range, nodeAddress(1, peer)];
   const pods = [...podRoutes]
     .filter(([range]) => isInPodSubnet(range, peer))
-    .map(([range, node]): [string, string] => (isPrivate(node) ? viaFirstNode(range) : [range, node]));
+    .map(([range, node]): [string, string] => (isPrivate(node, peer) ? viaFirstNode(range) : [range, node]));
   const connected = areConnected(own, peer) ? [...routedRangesOf(peer).map(viaFirstNode), ...pods] : [];
   const routes = [viaFirstNode(loadBalancerRangeOf(peer)), ...connected];
   return new Map(routes.filter(([range]) => own.hasIPv6 === true || !range.includes(":")));

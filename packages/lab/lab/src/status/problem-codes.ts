@@ -48,6 +48,7 @@ export const adviceByCode = {
     isWarning: true,
   },
   "two-pod-networks": { needsUser: true, isWarning: true },
+  "load-balancer-address-taken": { remedy: () => "move the load balancer's pool", needsUser: true, isWarning: true },
   "proxy-pod-missing": { isWarning: true },
   "egress-failing": { isWarning: true },
   "cleanup-failing": { isWarning: true },

@@ -25,6 +25,8 @@ export interface Host {
   readonly kind: "control-plane" | "node" | "machine" | "cluster" | "client";
   /** It answers at all of these addresses, too. */
   readonly range?: string;
+  /** In a kind cluster: the node whose partitions include it. */
+  readonly standsOn?: string;
   /** Addresses of the hosts whose place it takes. */
   readonly aliases?: readonly string[];
 }

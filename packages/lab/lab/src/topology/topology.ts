@@ -1,5 +1,5 @@
 // The topology of a lab: which hosts exist, at which addresses, and which processes run on them. Pure.
-import { formatClockSpeed, labRanges } from "@lenj/base";
+import { defined, formatClockSpeed, labRanges } from "@lenj/base";
 import {
   apiserverAddress,
   autoscalerAddress,
@@ -29,7 +29,7 @@ import {
   schedulerProcess,
   storeProcess,
 } from "./control-plane.js";
-import { nodeProcesses, nodesOf } from "./nodes.js";
+import { nodeName, nodeProcesses, nodesOf } from "./nodes.js";
 import type { Host, ProcessKind, ProcessSpec, Topology } from "./spec.js";
 
 export function planTopology(config: LabConfig, paths: LabPaths): Topology {
@@ -71,10 +71,19 @@ export function planTopology(config: LabConfig, paths: LabPaths): Topology {
     ...(hasProvisioner ? [provisionerProcess(config, paths)] : []),
   ];
   const topology = {
-    hosts,
+    hosts: hosts.map((host) => ({ ...host, ...defined({ standsOn: nodeBelow(host, config) }) })),
     processes: withLabFlags(withComponentSettings(processes, config, paths).map(withoutCompression), config),
   };
   return config.isCompact === true ? compacted(topology) : topology;
+}
+
+/** With several control plane nodes, another one would take over whatever is not a store or an API server. */
+function nodeBelow({ name, kind }: Host, config: LabConfig): string | undefined {
+  if (config.kind === undefined || kind !== "control-plane") return undefined;
+  const { controlPlanes } = config.kind;
+  const isShared = /^(scheduler|controller-manager|dns)-/.test(name) && controlPlanes === 1;
+  const ordinal = isShared ? 1 : Number(/^(?:store|apiserver)-(\d+)$/.exec(name)?.[1]);
+  return ordinal <= controlPlanes ? nodeName(ordinal, config) : undefined;
 }
 
 /** A lab's clients are on its own computer, although they do not connect over loopback. The user's own gates follow, and override this. */

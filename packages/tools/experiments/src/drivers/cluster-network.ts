@@ -11,7 +11,7 @@ import { connectStreamInside, streamOf } from "@lenj/lab/drivers";
 import type { Check } from "../experiment.js";
 import type { Network, RunPorts } from "../run/ports.js";
 import { type HTTPRequest, type HTTPResponse, isLoopback } from "../run/requests.js";
-import { ServiceNames } from "../run/service-names.js";
+import { NoSuchHostError, ServiceNames } from "../run/service-names.js";
 import { PermanentError } from "../run/waiting.js";
 import { ClusterDNS } from "./cluster-dns.js";
 import { checkGRPCHealth, requestHTTP } from "./protocols.js";
@@ -33,8 +33,12 @@ export class ClusterNetwork implements Network {
   }
 
   async useClusterDNS(): Promise<void> {
+    this.#dns = await this.#openClusterDNS();
+  }
+
+  async #openClusterDNS(): Promise<ClusterDNS> {
     const [server = ""] = await this.#names.resolve("kube-dns", "kube-system");
-    this.#dns = new ClusterDNS(server, (address, signal) => this.connect(address, "", signal));
+    return new ClusterDNS(server, (address, signal) => this.connect(address, "", signal));
   }
 
   async prepare(address: string): Promise<void> {
@@ -110,7 +114,13 @@ export class ClusterNetwork implements Network {
   }
 
   async #resolve(host: string, namespace: string, signal: AbortSignal): Promise<readonly string[]> {
-    return parseIP(host) === undefined ? await (this.#dns ?? this.#names).resolve(host, namespace, signal) : [host];
+    if (parseIP(host) !== undefined) return [host];
+    return await (this.#dns ?? this.#names).resolve(host, namespace, signal).catch(async (error: unknown) => {
+      // Only cluster DNS knows the nodes of kind clusters, and the containers on their network.
+      if (!(error instanceof NoSuchHostError) || host.includes(".")) throw error;
+      const found = this.#openClusterDNS().then((dns) => dns.resolve(`${host}.`, namespace, signal));
+      return await found.catch(() => Promise.reject(error));
+    });
   }
 
   /** As in a pod: cluster DNS shuffles the addresses, and a client tries the next when one refuses. */

@@ -14,7 +14,7 @@ const [staleMs, refreshWaitMsMax] = [2_000, 200];
 const lookupTimeoutMs = 10_000;
 const aliasesMax = 8;
 
-class NoSuchHostError extends Error {}
+export class NoSuchHostError extends Error {}
 
 interface Answer {
   readonly addresses: readonly string[];

@@ -38,3 +38,25 @@ it("cuts an isolated host from one that is added later", async () => {
   await partitions.onHostAdded("d");
   expect(partitions.cuts.filter((cut) => cut.includes("d"))).toEqual([["a", "d"]]);
 });
+
+it("cuts the hosts that stand on a node together with it", async () => {
+  const all = [
+    { name: "api", kind: "control-plane", standsOn: "cp" },
+    { name: "cp", kind: "node" },
+    { name: "worker", kind: "node" },
+  ] as Host[];
+  const partitions = new Partitions(
+    () => all,
+    () => {},
+  );
+  const cutsAfter = async (target: string, from?: string) => {
+    await partitions.set({ type: "partition", target, ...(from && { from }) });
+    const cuts = partitions.cuts.map((cut) => cut.join("|"));
+    await partitions.heal(target, from);
+    expect(partitions.cuts).toEqual([]);
+    return cuts;
+  };
+  expect(await cutsAfter("worker", "cp")).toEqual(["worker|cp", "worker|api"]);
+  expect(await cutsAfter("cp")).toEqual(["cp|worker", "api|worker"]);
+  expect(await cutsAfter("cp", "api")).toEqual(["cp|api"]);
+});

@@ -37,17 +37,17 @@ export class Partitions {
     const hosts = this.hosts();
     // The control plane stays reachable: `lenj status` and kubectl come from the lab's address.
     const isCutFromLab = hosts.some(({ name, kind }) => name === target && kind !== "control-plane" && kind !== "machine");
-    const others = from === undefined ? [...hosts.map(({ name }) => name), ...(isCutFromLab ? [labHost] : [])] : [from];
-    return others
-      .filter((other) => other !== target)
-      .flatMap((other): Link[] =>
-        oneWay
-          ? [[target, other]]
-          : [
-              [target, other],
-              [other, target],
-            ],
-      );
+    const targets = this.#withParts(target, from);
+    const others = from === undefined ? hosts.map(({ name }) => name) : this.#withParts(from, target);
+    const pairs = targets.flatMap((one) => others.filter((other) => !targets.includes(other)).map((other): Link => [one, other]));
+    if (from === undefined && isCutFromLab) pairs.push([target, labHost]);
+    return pairs.flatMap(([one, other]): Link[] => [[one, other], ...(oneWay ? [] : [[other, one] as const])]);
+  }
+
+  /** A node, and the hosts that stand on it, unless `other` is one of them. */
+  #withParts(name: string, other: string | undefined): string[] {
+    const parts = this.hosts().flatMap((host) => (host.standsOn === name ? host.name : []));
+    return [name, ...(other !== undefined && parts.includes(other) ? [] : parts)];
   }
 
   set(fault: Fault<"partition">): Promise<void> {
@@ -70,7 +70,8 @@ export class Partitions {
 
   /** Takes these links out of every partition. An absent name matches every host. */
   heal(host: string | undefined, other: string | undefined): Promise<void> {
-    const stays = (link: Link): boolean => ![host, other].every((name) => name === undefined || link.includes(name));
+    const sides = [host && this.#withParts(host, other), other && this.#withParts(other, host)];
+    const stays = (link: Link): boolean => !sides.every((side) => !side || side.some((name) => link.includes(name)));
     return this.#change((active) =>
       active
         .map(([setting, links]) => [setting, links.filter(stays)] as const)

@@ -1,7 +1,7 @@
 // The addresses and routes of the lab's bridge and of each host, as lines for `ip -batch`. Pure.
 import { labRanges } from "@lenj/base";
 import { remoteBridgeAddress } from "../../../remote-hosts/link.js";
-import { loadBalancerRangeOf, nodeRangeOf, privateRanges, publicAddressOf } from "../../../shared-network/plan.js";
+import { loadBalancerRangeOf, nodeRangeOf, privateRangesOf, publicAddressOf } from "../../../shared-network/plan.js";
 import { addressIPv6Of, addressPlan, nodeAddress } from "../../../topology/addresses.js";
 import type { LabConfig } from "../../../topology/config.js";
 import { rangesOf } from "../../../topology/ranges.js";
@@ -31,7 +31,7 @@ function publicLines(address: string, device: string, config: LabConfig): string
   return [
     `addr add ${shown}/32 dev ${device}`,
     `route replace ${labRanges.hosts} dev ${device} src ${shown}`,
-    ...[...privateRanges, nodeRangeOf(config), loadBalancerRangeOf(config)].map(
+    ...[...privateRangesOf(config), nodeRangeOf(config), loadBalancerRangeOf(config)].map(
       (range) => `route add ${range} dev ${device} src ${address}`,
     ),
   ];

@@ -1,11 +1,12 @@
 // The status of a supervisor's lab, as observed now.
 
-import { type ApiClient, resources } from "@lenj/client";
+import { type ApiClient, objectName, resources } from "@lenj/client";
 import { isReady } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
 import type { Condition, LabStatus } from "../../../api/control.js";
 import type { ReadLinks } from "../../../events/api-watch.js";
 import type { ReadStores } from "../../../events/drivers/record-reactions.js";
+import { isPrivate } from "../../../shared-network/plan.js";
 import { readAdminCredentials } from "../../../state/drivers/admin-credentials.js";
 import { allowanceMsOf } from "../../../status/delay-allowance.js";
 import { ConditionObserver } from "../../../status/drivers/conditions.js";
@@ -57,14 +58,18 @@ export class StatusObserver {
 
   readonly status = async (): Promise<LabStatus> => {
     const nodes = this.#readNodes();
-    const [summary, conditions] = await Promise.all([this.summary(nodes), this.observeConditions(undefined, nodes)]);
-    const status = { ...summary, conditions: [...conditions, ...this.#observeLab()] };
+    const [summary, conditions, taken] = await Promise.all([
+      this.summary(nodes),
+      this.observeConditions(undefined, nodes),
+      this.#findTakenAddresses(),
+    ]);
+    const status = { ...summary, conditions: [...conditions, ...this.#observeLab(taken)] };
     this.onStatus(status);
     return status;
   };
 
   /** The unmet conditions that only the supervisor knows of. */
-  #observeLab(): Condition[] {
+  #observeLab(takenAddresses: readonly string[]): Condition[] {
     const { supervisor, progress } = this;
     const unmet = (type: string, code: Condition["code"], message: string | false | undefined): Condition[] =>
       message ? [{ type, code, subject: "lab", isMet: false, message, ...(type !== "Started" && { isOptional: true }) }] : [];
@@ -73,6 +78,7 @@ export class StatusObserver {
     return [
       ...unmet("Started", "start-unfinished", progress.waitingFor),
       ...unmet("Egress", "egress-failing", observeEgress(supervisor.config, "self")),
+      ...takenAddresses.flatMap((message) => unmet("LoadBalancer", "load-balancer-address-taken", message)),
       ...unmet("SystemPods", "dns-pod-missing", hasNoDNS && "cluster DNS is stopped, because coredns has no pod on a node"),
       ...nodesOf(supervisor.config).flatMap(({ name }) => {
         const ignored = findIgnoredPlugins(`${supervisor.paths.hosts}/${name}`, supervisor.config);
@@ -103,6 +109,19 @@ export class StatusObserver {
       probeDNSService: (node, name) => probeDNSService(`/run/netns/${node}`, rangesOf(supervisor.config).dns, name, this.#allowanceMs),
       networkKey: JSON.stringify(supervisor.partitions.cuts),
     });
+  }
+
+  /** One sentence for each address of a load balancer that does not leave its kind cluster. */
+  async #findTakenAddresses(): Promise<string[]> {
+    const { config } = this.supervisor;
+    if (config.kind === undefined) return [];
+    const options = { fieldSelector: "spec.type=LoadBalancer", signal: AbortSignal.timeout(probeMsMax + this.#allowanceMs) };
+    const services = await this.client.list<corev1.Service>(resources.services, options).catch(() => undefined);
+    return (services?.items ?? []).flatMap((service) =>
+      (service.status?.loadBalancer?.ingress ?? []).flatMap(({ ip = "" }) =>
+        isPrivate(ip, config) ? `Service ${objectName(service)} has the address ${ip}, in a range that the lab uses itself` : [],
+      ),
+    );
   }
 
   /** Fake nodes are left out, because there may be a thousand. Undefined if the api-server does not respond. */

@@ -95,7 +95,7 @@ export class BridgeNetwork {
     await this.attach(host);
     await run("ip", ["link", "set", this.#interface(host.name), "type", "bridge_slave", "isolated", "on"]);
     if (this.config.kind === undefined) return;
-    await run("nsenter", [`--net=/run/netns/${host.name}`, "nft", "-f", "-"], { input: formatPrivacyRules() });
+    await run("nsenter", [`--net=/run/netns/${host.name}`, "nft", "-f", "-"], { input: formatPrivacyRules(this.config) });
     await run("nft", ["-f", "-"], { input: formatQuietPort(this.#interface(host.name), this.config) });
   }
 
