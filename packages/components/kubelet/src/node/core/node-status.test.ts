@@ -49,8 +49,8 @@ describe("capacity and allocatable", () => {
 it("says a limit of the runtime as a condition, and that it has gone when it has", () => {
   const limit = { type: "UserIDsAvailable", reason: "SingleUserID", message: "one" };
   const limited = nodeConditions({ ...healthy, limits: [limit, { ...limit, type: "NetworkReady" }] }, [], earlier);
-  expect(limited.slice(4)).toMatchObject([{ ...limit, status: "False" }]);
-  expect(nodeConditions({ ...healthy, limits: [] }, limited, later).slice(4)).toMatchObject([{ type: limit.type, status: "True" }]);
+  expect(limited.slice(3)).toMatchObject([{ ...limit, status: "False" }, { type: "Ready" }]);
+  expect(nodeConditions({ ...healthy, limits: [] }, limited, later).slice(3, -1)).toMatchObject([{ type: limit.type, status: "True" }]);
   // A runtime that has not answered yet has taken nothing back.
   expect(nodeConditions(healthy, limited, later)).toHaveLength(4);
 });

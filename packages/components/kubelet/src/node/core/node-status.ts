@@ -192,8 +192,9 @@ export function nodeConditions(health: NodeHealth, current: readonly corev1.Node
       ["KubeletHasInsufficientPID", "kubelet has insufficient PID available"],
       ["KubeletHasSufficientPID", "kubelet has sufficient PID available"],
     ],
-    ["Ready", ready, ["KubeletReady", "kubelet is posting ready status"], ["KubeletNotReady", notReadyText(health.notReady)]],
     ...limitConditions(health.limits, current),
+    // Clients rely on it being the last. Source: defaultNodeStatusFuncs.
+    ["Ready", ready, ["KubeletReady", "kubelet is posting ready status"], ["KubeletNotReady", notReadyText(health.notReady)]],
   ];
   return wanted.map(([type, isTrue, whenTrue, whenFalse]) => {
     const status = isTrue ? "True" : "False";
