@@ -33,6 +33,7 @@ describeLab("two kind clusters", () => {
       reader.type(`lenj run --kind sh -c '${commandWith("east-cluster")} && kubectl --context kind-east get nodes'`),
       reader.type(commandWith("west-cluster")),
     ]);
+    expect(await field("east", "nodes", "{..conditions[-1].type}")).toBe("Ready");
     expect(inside).toMatch(/east-control-plane +Ready/);
     const addresses = await Promise.all(["east", "west"].map(nodeAddress));
     expect(addresses.toSorted()).toEqual(["10.200.1.1", "10.200.33.1"]);
@@ -135,11 +136,14 @@ describeLab("two kind clusters", () => {
   }, 300_000);
 
   it("stay connected through a restart, and forget a cluster that has gone", async () => {
-    await reader.type("lenj --name kind-west down");
+    await reader.type("lenj --name kind-east partition pod/web kind-west; lenj --name kind-west down");
     await eventually("the peer to go", async () =>
       (await failure("lenj --name kind-east partition kind-west --for 1s")).includes("ended with 1"),
     );
     await reader.type("lenj --name kind-west up");
+    await eventually("the west's pod", async () => !(await fromHost(west.balancer)).includes("failed"), 60_000);
+    expect(await fromPod(west.service)).toBe("failed\n");
+    await reader.type("lenj --name kind-east heal");
     await untilFromPod(west.service);
     await reader.type(commandWith("delete clusters"));
   }, 300_000);

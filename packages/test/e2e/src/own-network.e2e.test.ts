@@ -67,7 +67,7 @@ describeLab("a lab without", () => {
   }, 400_000);
 
   it("a Service proxy has routes but no rules, and reports a plugin beside its own network", async () => {
-    lab = await Lab.own("--compact", "--nodes=2", "--no-service-proxy");
+    lab = await Lab.own("--compact", "--nodes=2", "--no-service-proxy", "--system-pods");
     expect(await onNode(1, "nft", "list", "tables")).not.toContain("lenj-proxy");
     expect(await onNode(1, "ip", "route")).toMatch(/10\.244\.\d+\.0\/24 via 10\.200\.1\.2/);
     const probe = { name: "api", phases: "before", tcp: "kubernetes.default:443", timeout: "1s" };

@@ -66,7 +66,7 @@ async function addRules(fault: FaultParameters<"partition">, pod: RunningPod, ac
       undo.caveats.maskedPackets = sumOf(maskedCounter);
       return sumOf();
     });
-  if (peers === undefined || peers.named.length === 0) return table;
+  if (peers?.canChange !== true) return table;
   let isEnded = false;
   const followed = new Set<string>();
   const follow = singleFlight(async () => {

@@ -35,7 +35,8 @@ export class Peers {
 
   private constructor(
     readonly host: PodHost,
-    readonly ranges: readonly Peer[],
+    /** The peers that are no pods. A cluster among them may stop, and come back with other addresses. */
+    readonly others: readonly string[],
     readonly named: readonly corev1.Pod[],
   ) {
     this.#pods = named;
@@ -47,7 +48,7 @@ export class Peers {
     const named = await Promise.all(items.filter((item) => peersOf(item, host) === undefined).map((item) => readPod(host, item)));
     const peers = new Peers(
       host,
-      items.flatMap((item) => peersOf(item, host) ?? []),
+      items.filter((item) => peersOf(item, host) !== undefined),
       named,
     );
     peers.#earlierUIDs = new Set((await peers.#list()).map(uidOf));
@@ -59,8 +60,16 @@ export class Peers {
     return peers;
   }
 
+  /** Whether `current` can change. */
+  get canChange(): boolean {
+    return this.named.length > 0 || this.others.some((item) => item.startsWith("kind-"));
+  }
+
   get current(): Peer[] {
-    return [...this.ranges, ...this.#pods.flatMap((pod) => this.#addressesOf(pod)).flatMap((address) => parsePeer(address) ?? [])];
+    return [
+      ...this.others.flatMap((item) => peersOf(item, this.host) ?? []),
+      ...this.#pods.flatMap((pod) => this.#addressesOf(pod)).flatMap((address) => parsePeer(address) ?? []),
+    ];
   }
 
   /** The pods of `current` that have another name than those at the injection. */

@@ -18,9 +18,12 @@ const readOnly = (path: string): NodeNeed => ({ path, readOnly: true });
 const writable = (path: string): NodeNeed => ({ path, readOnly: false });
 
 /** `directory` is the node's own in the state directory. Creates what must exist before it can be mounted. */
-export function prepareStateNeeds({ member, hasSystemPods }: Pick<LabConfig, "member" | "hasSystemPods">, directory: string): NodeNeed[] {
+export function prepareStateNeeds(
+  { member, hasSystemPods, lacksServiceProxy }: Pick<LabConfig, "member" | "hasSystemPods" | "lacksServiceProxy">,
+  directory: string,
+): NodeNeed[] {
   const [state, node] = [resolve(directory, "../.."), basename(directory)];
-  const logs = nodeComponents.map((kind) => `${state}/logs/${node}_${kind}.log`);
+  const logs = [...nodeComponents, ...(lacksServiceProxy ? ["routes"] : [])].map((kind) => `${state}/logs/${node}_${kind}.log`);
   for (const path of ["logs", "cni", "hosts/volumes"]) mkdirSync(`${state}/${path}`, { recursive: true });
   mkdirSync(`${state}/hosts/images`, { recursive: true, mode: 0o711 });
   // biome-ignore lint/plugin: logs need not survive a power cut
