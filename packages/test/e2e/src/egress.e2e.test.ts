@@ -85,7 +85,7 @@ describeLab("egress", () => {
       expect(said.match(/egress: .*/g)).toEqual([expect.stringContaining("slirp4netns")]);
       const urls = [server, udp, "http://web.test:8000", "http://long.test:8000", "http://searched:8000", "http://198.51.100.1:8003"];
       for (const where of [inPod("plain"), inPod("default"), inPod("node"), onNode, ["run", process.execPath]])
-        expect(await responses(where, ...urls)).toEqual(["outside", "outside", "outside", "outside", "outside", "host"]);
+        expect([where, ...(await responses(where, ...urls))]).toEqual([where, ...Array(5).fill("outside"), "host"]);
     }, 120_000);
 
     it("lets the API server resolve outside names", async () => {

@@ -26,6 +26,11 @@ describeLab("a node", () => {
     const script = "uname -n; test -S /run/containerd/containerd.sock";
     expect(await reader.type("lenj shell node-1 <<< 'SCRIPT'", { SCRIPT: script })).toBe("node-1\n");
     expect(await reader.type("lenj shell node-1 ip -brief address")).toContain("10.200.1.1/16");
+    expect(await lab.mustLenj("shell", "node-1", "cat", "/etc/hostname")).toBe("node-1\n");
+    const machineIDs = await Promise.all(
+      ["node-1", "node-2"].map((node) => lab.must(["get", "node", node, "-o", "jsonpath={..machineID}"])),
+    );
+    expect(new Set(machineIDs).size).toBe(2);
     expect(await lab.mustLenj("shell", "node-1", "cat", "/proc/1/environ")).not.toContain("LENJ_EGRESS");
     expect((await lab.lenj("shell", "node-1", "--", "sh", "-c", "exit 7")).code).toBe(7);
     expect((await lab.lenj("shell", "store-1")).stderr).toContain("the lab's real nodes are node-1, node-2");

@@ -61,6 +61,8 @@ for path in /etc/cni/net.d /etc/containerd /usr/libexec /usr/local/bin /usr/loca
 done
 # Add-ons mount it, and a host without kernel modules has none.
 mkdir -p "/run/defaults$(readlink -m /lib/modules)"
+echo "$1" > /run/defaults/etc/hostname
+echo "$3" | md5sum | cut -c 1-32 > /run/defaults/etc/machine-id
 echo "runtime-endpoint: unix:///run/containerd/containerd.sock" > /run/defaults/etc/crictl.yaml
 mount --bind "$3/system" /run/system
 mount --bind /run/system/root $node
