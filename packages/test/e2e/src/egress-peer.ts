@@ -34,9 +34,12 @@ for (const server of servers) {
     const tcp = createServer((socket) =>
       socket
         .on("error", () => {})
-        .once("data", (framed) => {
-          const response = respond(framed.subarray(2), false);
-          socket.end(Buffer.concat([Buffer.from([0, response.length]), response]));
+        .on("data", (framed: Buffer) => {
+          // glibc sends its queries for both families at once.
+          for (let at = 0; at < framed.length; at += 2 + framed.readUInt16BE(at)) {
+            const response = respond(framed.subarray(at + 2), false);
+            socket.write(Buffer.concat([Buffer.from([0, response.length]), response]));
+          }
         }),
     );
     await once(tcp.listen(Number(port), address), "listening");
