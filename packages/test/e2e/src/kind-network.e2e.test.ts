@@ -101,6 +101,10 @@ describeLab("two kind clusters", () => {
     await reader.type("kubectl --context kind-west expose pod relayed --port 8080");
     const service = `http://${await field("west", "service/relayed", "{.spec.clusterIP}")}:8080`;
     await untilFromPod(service);
+    const connections = await reader.type("lenj --name kind-west shell west-worker ss -Htn state established");
+    expect([...new Set(connections.match(/\S+:644\d\b/g))]).toEqual([
+      `${await field("west", "node/west-control-plane", "{..addresses[0].address}")}:6443`,
+    ]);
     await reader.type("lenj --name kind-west partition west-worker kind-east; lenj --name kind-west partition apiserver-1 kind-east");
     expect(await reader.type("lenj --name kind-west faults")).toMatch(/\b0 packets.*\n.*\b0 packets/);
     const api = "lenj --name kind-east shell east-control-plane timeout 3 bash -c ': < /dev/tcp/west-control-plane/6443'";
@@ -111,6 +115,26 @@ describeLab("two kind clusters", () => {
     expect(await fromPod(service)).toContain("Hello from relayed");
     await reader.type(`${api}; kubectl --context kind-west delete pod relayed --now; lenj --name kind-west scale nodes 1`);
   }, 300_000);
+
+  // Without sch_netem, the delay of a link needs /dev/net/tun.
+  (process.env["LENJ_E2E_ROOTLESS"] === "1" ? it.skip : it)(
+    "have a link that can be slow",
+    async () => {
+      const timed = `const start = Date.now(); fetch('${west.pod}').then(() => console.log(Date.now() - start))`;
+      await reader.type("lenj --name kind-west delay kind-east 400ms");
+      // The handshake and the request each cross it twice.
+      expect(Number(await reader.type(`kubectl --context kind-east exec web -- node -e "${timed}"`))).toBeGreaterThanOrEqual(1_600);
+      await reader.type("lenj --name kind-west clear --all");
+    },
+    120_000,
+  );
+
+  it("lose their API server with its node's power", async () => {
+    await reader.type("lenj --name kind-west power-off west-control-plane");
+    expect(await failure("kubectl --context kind-west get nodes --request-timeout=2s")).toContain("ended with 1");
+    await reader.type("lenj --name kind-west power on west-control-plane");
+    await untilFromPod(west.service);
+  }, 120_000);
 
   it("give a program the host's loopback and its own exit code, and start no other lab for it", async () => {
     const server = createServer((_, response) => response.end("host"));

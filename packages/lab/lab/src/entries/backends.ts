@@ -46,4 +46,3 @@ export {
   removeSnapshot,
   snapshotDirectory,
 } from "../snapshots/drivers/snapshots.js";
-export { componentsOn } from "../topology/system-pods.js";

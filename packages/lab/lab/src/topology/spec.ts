@@ -25,7 +25,7 @@ export interface Host {
   readonly kind: "control-plane" | "node" | "machine" | "cluster" | "client";
   /** It answers at all of these addresses, too. */
   readonly range?: string;
-  /** In a kind cluster: the node whose partitions include it. */
+  /** In a kind cluster: the node whose partitions and power-offs include it. */
   readonly standsOn?: string;
   /** Addresses of the hosts whose place it takes. */
   readonly aliases?: readonly string[];

@@ -25,7 +25,7 @@ const positionOf = (spec: ProcessSpec, processes: readonly ProcessSpec[]): numbe
   processes.filter(({ kind }) => kind === spec.kind).indexOf(spec);
 
 /** The control plane's processes that appear to run on a node. */
-export function componentsOn(node: string, processes: readonly ProcessSpec[], config: LabConfig): ProcessSpec[] {
+function componentsOn(node: string, processes: readonly ProcessSpec[], config: LabConfig): ProcessSpec[] {
   const nodes = controlPlaneNodesOf(config);
   return processes.filter((spec) => spec.kind in upstreamNames && nodes[positionOf(spec, processes) % nodes.length]?.name === node);
 }

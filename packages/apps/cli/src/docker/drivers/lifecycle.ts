@@ -1,16 +1,15 @@
 // `docker stop`, `kill`, `start`, `restart`, `pause` and `unpause` for a node, as faults of its lab.
 import { type LabClient, planTopology } from "@lenj/lab";
-import { componentsOn } from "@lenj/lab/backends";
 import { readLabPid, withLab } from "@lenj/lab/drivers";
 import { openCluster } from "../../kind/drivers/clusters.js";
 import { daemonError } from "../command-line.js";
 import { isUp } from "../objects.js";
 import { type KindNode, observeNode } from "./nodes.js";
 
-/** The control plane's processes that go down with the node. With several such nodes, another one would take over the leaders' work. */
+/** The control plane's components that stand on the node. */
 function processesOf({ lab: { config, paths }, name }: KindNode): string[] {
-  const failsOver = (kind: string): boolean => config.kind?.controlPlanes !== 1 && kind !== "store" && kind !== "apiserver";
-  return componentsOn(name, planTopology(config, paths).processes, config).flatMap((spec) => (failsOver(spec.kind) ? [] : spec.name));
+  const { hosts, processes } = planTopology(config, paths);
+  return processes.flatMap((spec) => (hosts.some((host) => host.name === spec.host && host.standsOn === name) ? spec.name : []));
 }
 
 async function clear(client: LabClient, node: KindNode, types: readonly string[]): Promise<void> {
@@ -25,7 +24,6 @@ async function stop(node: KindNode): Promise<void> {
     await clear(client, node, ["pause"]);
     // A container's writes are in the host's cache, and outlive it.
     await client.inject({ type: "power-off", target: node.name, keepCache: true });
-    for (const target of processesOf(node)) await client.inject({ type: "kill", target, hold: true });
   });
 }
 
@@ -39,7 +37,7 @@ async function start(node: KindNode): Promise<void> {
   if (status === "paused") throw daemonError("cannot start a paused container, try unpause instead");
   if (status === "running") return;
   const lab = readLabPid(node.lab) === undefined ? await openCluster(node.cluster, `No such container: ${node.name}`, () => {}) : node.lab;
-  await withLab(lab, (client) => clear(client, node, ["kill", "power-off"]));
+  await withLab(lab, (client) => clear(client, node, ["power-off"]));
 }
 
 async function restart(node: KindNode): Promise<void> {

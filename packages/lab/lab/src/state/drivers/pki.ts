@@ -19,6 +19,7 @@ import {
   fakeNodeAddresses,
   groupNodeAddresses,
   groupNodesMax,
+  nodeAddress,
   ordinals,
   provisionerAddress,
   schedulerAddress,
@@ -157,7 +158,8 @@ export async function ensureCredentials(config: LabConfig, paths: LabPaths, nowM
       );
     }),
   );
-  const users = ["controller-manager", "scheduler", "dns", "ingress", ...nodesOf(config).flatMap(({ name }) => [name, `${name}-proxy`])];
+  const nodeUsers = nodesOf(config).flatMap(({ name }) => [name, `${name}-proxy`]);
+  const users = ["controller-manager", "scheduler", "dns", "ingress", ...nodeUsers];
   // A fake node watches the whole cluster, and impersonates its node for everything else.
   if (config.backend === "process") users.push("admin");
   const fleets = [
@@ -174,8 +176,14 @@ export async function ensureCredentials(config: LabConfig, paths: LabPaths, nowM
     users.push(name);
   }
   await files.commit();
-  for (const user of users)
-    files.set(`${paths.kubeconfigs}/${user}`, kubeconfigOf(files, user, endpointOf(clusterAddress(config), servesGrpc(config))));
+  // As in kind, nodes reach the only API server at its node, so the faults and firewall rules of either node apply.
+  const ofNodes = config.kind?.controlPlanes === 1 && (config.apiservers ?? 1) === 1 ? nodeUsers : [];
+  for (const user of users) {
+    const endpoint = ofNodes.includes(user)
+      ? endpointOf(nodeAddress(1, config), false)
+      : endpointOf(clusterAddress(config), servesGrpc(config));
+    files.set(`${paths.kubeconfigs}/${user}`, kubeconfigOf(files, user, endpoint));
+  }
   files.set(`${paths.kubeconfigs}/admin-inside`, kubeconfigOf(files, "admin", endpointOf(clusterAddress(config), false)));
   const file = `${paths.state}/kubeconfig`;
   const [server, grpcServer] = [`https://127.0.0.1:${config.ports.apiserver}`, `127.0.0.1:${config.ports.grpc}`];

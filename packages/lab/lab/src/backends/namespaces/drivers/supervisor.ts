@@ -179,7 +179,7 @@ export class Supervisor extends LabSupervisor {
     // First: the kernel would answer for programs that have ended, which no machine without power does.
     await this.network?.unplug(node);
     await this.volumes.onUnplugged(node);
-    const stopping = this.processesOf(node).map((process) => process.stop(0));
+    const stopping = [...this.processesOf(node), ...this.processesStandingOn(node)].map((process) => process.stop(0));
     await sandbox.kill();
     await Promise.all(stopping);
     this.systemPods?.onPoweredOff(node);

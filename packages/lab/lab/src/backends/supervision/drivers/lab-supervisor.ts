@@ -251,7 +251,8 @@ export abstract class LabSupervisor {
     const host = this.node(node);
     if (this.isPoweredOn(node)) throw new Error(`${node} is already powered on`);
     await this.startNode(host);
-    for (const process of this.processesOf(node)) if (!process.isKeptDown && this.isWanted(process.options.spec.name)) process.start();
+    for (const process of [...this.processesStandingOn(node), ...this.processesOf(node)])
+      if (!process.isKeptDown && this.isWanted(process.options.spec.name)) process.start();
   }
 
   async heal(host: string | undefined, other: string | undefined): Promise<void> {
@@ -406,6 +407,11 @@ export abstract class LabSupervisor {
 
   protected processesOf(node: string): SupervisedProcess[] {
     return groupByProcess(this.topology.processes.filter((spec) => spec.host === node)).map(([spec]) => this.process(spec.name));
+  }
+
+  /** Those of the control plane that lose their power with a node of a kind cluster. */
+  protected processesStandingOn(node: string): SupervisedProcess[] {
+    return this.topology.hosts.flatMap(({ name, standsOn }) => (standsOn === node ? this.processesOf(name) : []));
   }
 
   protected host(name: string): Host {
