@@ -52,16 +52,18 @@ export async function createCluster(options: CreateOptions, up: Command, log: Lo
   const cluster = await readCluster(options, release ?? own.kubernetesVersion ?? kubernetesRelease);
   if (process.platform !== "linux") throw new Error("`lenj kind` needs Linux or WSL2. On this host, use `lenj up --config FILE`.");
   const { name } = cluster.flags.kind;
-  checkNameIsFree(name, stateOfKindCluster(name));
-  const refused = [...cluster.refused, ...(await findUnusablePorts(cluster.listeners))];
-  if (refused.length > 0) throw new Error(`${prefixOf(options.config)}${describeRefused(refused, "use kind itself for this cluster")}`);
-  await withClusterLock(name, () => startCluster(cluster, options, own, log));
+  // Another command that creates this cluster has its ports before it has its files.
+  await withClusterLock(name, async () => {
+    checkNameIsFree(name, stateOfKindCluster(name));
+    const refused = [...cluster.refused, ...(await findUnusablePorts(cluster.listeners))];
+    if (refused.length > 0) throw new Error(`${prefixOf(options.config)}${describeRefused(refused, "use kind itself for this cluster")}`);
+    await startCluster(cluster, options, own, log);
+  });
 }
 
 async function startCluster({ flags }: ConvertedCluster, options: CreateOptions, allOwn: UpFlags, log: Log): Promise<void> {
   const { name } = flags.kind;
   const state = stateOfKindCluster(name);
-  checkNameIsFree(name, state);
   await checkContextIsFree(name, options.kubeconfig);
   try {
     log(`Creating cluster "${name}" ...`);
