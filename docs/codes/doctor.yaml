@@ -106,7 +106,7 @@ codes:
     example: "failed   it resolves a name: getaddrinfo EAI_AGAIN kubernetes.default.svc"
     meaning: The pod got no address from cluster DNS.
     remedy: >-
-      Check the NetworkPolicies of `default`, the Service `kube-system/kube-dns`, the kubelet's `clusterDNS` and `clusterDomain`, and the proxy's mode.
+      In a lab without a Service proxy, install one. Check the NetworkPolicies of `default`, the Service `kube-system/kube-dns`, the kubelet's `clusterDNS` and `clusterDomain`, and the proxy's mode.
       A proxy restores flushed nftables rules, routes and IP forwarding within ten seconds; after you edit single rules, restart it.
   pod-no-service:
     example: "failed   it reaches the kubernetes Service: no response from 10.96.0.1:443"

@@ -14,6 +14,7 @@ export const proxyFlags = {
     "nftables programs Services and pod routes; routes programs only pod routes, for use with another proxy",
     "nftables",
   ),
+  "nodeport-addresses": stringFlag("primary serves node ports only at the Node's own addresses; empty serves them at all local addresses"),
   "pod-network": boolFlag(
     "Route and masquerade the traffic of pods, and enforce network policies; false leaves that to a CNI plugin",
     true,
@@ -43,6 +44,8 @@ export function validateProxyOptions(options: ProxyOptions): string[] {
     problems.push(`--proxy-mode must be "nftables" or "routes", got ${JSON.stringify(options.proxyMode)}`);
   if (options.proxyMode === "routes" && !options.podNetwork)
     problems.push("--proxy-mode=routes has nothing to do with --pod-network=false");
+  if (!["", "primary"].includes(options.nodeportAddresses))
+    problems.push(`--nodeport-addresses must be "primary" or empty, got ${JSON.stringify(options.nodeportAddresses)}`);
   if (options.nftablesSyncPeriod <= 0) problems.push("--nftables-sync-period must be greater than 0");
   const ranges = options.clusterCidr === "" ? [] : options.clusterCidr.split(",");
   if (!ranges.every((range) => isRange(range.trim())) || new Set(ranges.map(familyOf)).size < ranges.length)

@@ -113,7 +113,26 @@ describeLab("two kind clusters", () => {
     expect(await reader.type("lenj --name kind-west faults")).not.toMatch(/\b0 packets/);
     await reader.type("lenj --name kind-west heal");
     expect(await fromPod(service)).toContain("Hello from relayed");
-    await reader.type(`${api}; kubectl --context kind-west delete pod relayed --now; lenj --name kind-west scale nodes 1`);
+    await reader.type(api);
+  }, 300_000);
+
+  it("enter a cluster through a node that passes the Service's health check, also without its control plane node", async () => {
+    const spec = JSON.stringify({ spec: { type: "LoadBalancer", externalTrafficPolicy: "Local" } });
+    await reader.type(`kubectl --context kind-west patch service relayed -p '${spec}'`);
+    await reader.type("kubectl --context kind-west wait service/relayed --for=jsonpath={.status.loadBalancer.ingress}");
+    const local = `http://${await field("west", "service/relayed", "{..ingress[0].ip}")}:8080`;
+    expect(await fromHost(local)).toContain("Hello from relayed");
+    await untilFromPod(local);
+    await reader.type(`kubectl --context kind-west patch service relayed -p '${spec.replace("Local", "Cluster")}'`);
+    const service = `http://${await field("west", "service/relayed", "{.spec.clusterIP}")}:8080`;
+    await reader.type("lenj --name kind-west power-off west-control-plane");
+    expect(await failure("kubectl --context kind-west get nodes --request-timeout=2s")).toContain("ended with 1");
+    expect(await fromHost(local)).toContain("Hello from relayed");
+    await untilFromPod(service);
+    await reader.type("lenj --name kind-west power on west-control-plane");
+    await untilFromPod(west.service);
+    west.pod = `http://${await field("west", "pod/web", "{.status.podIP}")}:8080`;
+    await reader.type("kubectl --context kind-west delete pod relayed --now; lenj --name kind-west scale nodes 1");
   }, 300_000);
 
   // Without sch_netem, the delay of a link needs /dev/net/tun.
@@ -128,13 +147,6 @@ describeLab("two kind clusters", () => {
     },
     120_000,
   );
-
-  it("lose their API server with its node's power", async () => {
-    await reader.type("lenj --name kind-west power-off west-control-plane");
-    expect(await failure("kubectl --context kind-west get nodes --request-timeout=2s")).toContain("ended with 1");
-    await reader.type("lenj --name kind-west power on west-control-plane");
-    await untilFromPod(west.service);
-  }, 120_000);
 
   it("give a program the host's loopback and its own exit code, and start no other lab for it", async () => {
     const server = createServer((_, response) => response.end("host"));

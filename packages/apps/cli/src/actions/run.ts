@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { constants } from "node:os";
 import { NetworkClient } from "@lenj/lab/backends";
-import { readOwnLab } from "@lenj/lab/drivers";
+import { findLab, readOwnLab } from "@lenj/lab/drivers";
 import { hostSocketVariable, serveHostCommands } from "../drivers/host-commands.js";
 import { parseEgressVariable } from "../egress-options.js";
 import { slirpProblem } from "../launchers/egress.js";
@@ -18,6 +18,8 @@ export async function runAsClient(given: readonly string[], state?: string): Pro
   if (command.length === 0) throw new Error("Name a command to run.");
   if (process.platform !== "linux") throw new Error("This command needs Linux or WSL2.");
   if (process.env[hostSocketVariable] !== undefined) throw new Error("This command already runs under `lenj run`.");
+  if (state !== undefined && findLab(state) === undefined)
+    throw new Error(`No lab in ${state}: start one with \`lenj up\`, or use --kind for the network of the kind clusters`);
   const lab = state === undefined ? undefined : readOwnLab(state);
   const backend = lab === undefined ? "namespaces" : backendOf(lab.config);
   if (backend !== "namespaces") throw new Error(`\`lenj run\` needs the namespaces backend, and this lab has the ${backend} backend.`);

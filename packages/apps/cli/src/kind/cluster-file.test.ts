@@ -32,6 +32,11 @@ it.each(["kind: InitConfiguration, skipPhases: [preflight, addon/kube-proxy]", "
   (patch) => expect(convert(`kubeadmConfigPatches: ["{ ${patch} }"]`)).toMatchObject({ flags: { serviceProxy: false }, refused: [] }),
 );
 
+it.each(["networking: { kubeProxyMode: nftables }", 'kubeadmConfigPatches: ["{ kind: KubeProxyConfiguration, mode: nftables }"]'])(
+  "serves node ports only at a node's primary address with %s",
+  (text) => expect(argsOf(text)).toEqual({ proxy: ["--nodeport-addresses=primary"], refused: [] }),
+);
+
 it("numbers nodes by role, in the order of the file", () => {
   const { flags, refused } = convert(`
 name: a

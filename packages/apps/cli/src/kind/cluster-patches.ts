@@ -7,7 +7,7 @@ import { type Bind, type Conversion, consume, consumeMatching, settingsPattern, 
 import { isScalar, type Mapping, mappingOf, mappingsOf, meaningOf, textOf } from "../lab-file/yaml-values.js";
 import { addKubeletFlag, bindOf, type ClusterNode, convertStoreDirectory } from "./cluster-nodes.js";
 import { convertKubeletFields } from "./kubelet-fields.js";
-import { convertSubnets, isDomainName, labProxyModes } from "./networking.js";
+import { convertProxyMode, convertSubnets, isDomainName } from "./networking.js";
 
 /** What patches set that is no flag. */
 export interface PatchSettings {
@@ -45,7 +45,6 @@ const ofCluster = settingsPattern(
   "certificatesDir=/etc/kubernetes/pki",
 );
 const ofProxy = settingsPattern(
-  `mode=${labProxyModes}`,
   "conntrack.maxPerCore=0",
   // The ipvs settings apply only in that mode.
   "(logging..+|ipvs..+|clientConnection.(qps|burst)|(iptables|nftables).(minSyncPeriod|syncPeriod)|enableProfiling)=.*",
@@ -72,6 +71,7 @@ const converters: Readonly<Record<string, (patch: Mapping, scope: Scope) => void
     consume(address === "" || lab.addFlag("proxy", "metrics-bind-address", address), patch, "metricsBindAddress");
     convertMap(patch, "featureGates", "feature-gates", ["proxy"], lab);
     consume(lab.setSubnet("pod-subnet", textOf(patch["clusterCIDR"])), patch, "clusterCIDR");
+    convertProxyMode(patch, "mode", lab);
     consumeMatching(patch, ofProxy);
   },
 };

@@ -11,10 +11,13 @@ export interface HostListener {
   readonly mapping: PortMapping;
 }
 
-/** The first is kind's default. Services behave alike in both. */
-export const labProxyModes = "(iptables|nftables)?";
+/** Lenj's proxy behaves as kind's default mode does. The nftables mode serves node ports at fewer addresses. */
+export function convertProxyMode(from: Mapping, key: string, lab: Conversion): void {
+  const mode = textOf(from[key]);
+  consume(mode === "nftables" ? lab.addFlag("proxy", "nodeport-addresses", "primary") : ["", "iptables"].includes(mode), from, key);
+}
 
-const sameAsLab = settingsPattern(`kubeProxyMode=(${labProxyModes}|none)`, "disableDefaultCNI=(true|false)");
+const sameAsLab = settingsPattern("kubeProxyMode=none", "disableDefaultCNI=(true|false)");
 
 export const isDomainName = (name: string): boolean =>
   name.length <= 253 && name.split(".").every((label) => /^[a-z0-9]([a-z0-9-]*[a-z0-9])?$/.test(label));
@@ -27,7 +30,7 @@ export function convertSubnets(networking: Mapping, lab: Conversion): void {
   ] as const) {
     const text = textOf(networking[key]);
     if (!lab.setSubnet(option, text))
-      lab.refuse(`networking.${key}`, "it must be the same everywhere: an IPv4 range, which an IPv6 range may follow");
+      lab.refuse(`networking.${key}`, "it must be an IPv4 range, which an IPv6 range may follow, and agree with the file's patches");
     consume(true, networking, key);
   }
 }
@@ -60,6 +63,7 @@ export function convertNetworking(cluster: Mapping, lab: Conversion): Networking
   convertSubnets(networking, lab);
   if (meaningOf(networking["disableDefaultCNI"]) === true) lab.set("pod-network", false);
   if (textOf(networking["kubeProxyMode"]) === "none") lab.set("service-proxy", false);
+  convertProxyMode(networking, "kubeProxyMode", lab);
   consumeMatching(networking, sameAsLab);
   const mapping: PortMapping = { listenAddress, hostPort, protocol: "tcp", node: 1, nodePort: apiserverPorts.rest };
   return { isDualStack: family === "dual", dnsSearch, api: { path: "networking.apiServerAddress and apiServerPort", mapping } };

@@ -19,6 +19,8 @@ export interface RulePlanOptions {
   readonly serviceRanges?: readonly string[];
   /** Addresses of this node that serve node ports. */
   readonly nodeIPs: readonly string[];
+  /** Whether its other addresses do too, as in kube-proxy's default mode. */
+  readonly servesAllAddresses?: boolean;
   /** Of all addresses here; default: IPv4. */
   readonly family?: IPFamily;
   /** Whether the kernel has nft_numgen; default: true. */
@@ -34,7 +36,7 @@ export function oneIn(count: number, { hasNumgen = true }: RulePlanOptions): str
 export type RuleSet = TableContent;
 export const emptyRuleSet: RuleSet = emptyContent;
 
-/** ADDRESS stands for the family's type of addresses, here and in the chains IP for its headers. */
+/** ADDRESS stands for the family's type of addresses, here and in the chains IP for its headers and TO_NODE for the addresses of node ports. */
 const maps = {
   "cluster-ips": "set { type ADDRESS; }",
   "service-ips": "map { type ADDRESS . inet_proto . inet_service : verdict; }",
@@ -112,14 +114,11 @@ const baseChains: Readonly<Record<string, BaseChain>> = {
 };
 
 const plainChains: Readonly<Record<string, readonly string[]>> = {
-  services: [
-    "IP daddr . meta l4proto . th dport vmap @service-ips",
-    "IP daddr @nodeport-ips meta l4proto . th dport vmap @service-nodeports",
-  ],
+  services: ["IP daddr . meta l4proto . th dport vmap @service-ips", "TO_NODE meta l4proto . th dport vmap @service-nodeports"],
   "reject-connection": ["meta l4proto tcp reject with tcp reset", "reject"],
   "endpoints-check": [
     "IP daddr . meta l4proto . th dport vmap @no-endpoint-services",
-    "IP daddr @nodeport-ips meta l4proto . th dport vmap @no-endpoint-nodeports",
+    "TO_NODE meta l4proto . th dport vmap @no-endpoint-nodeports",
   ],
   "firewall-check": ["IP daddr . meta l4proto . th dport vmap @firewall-ips"],
 };
@@ -128,8 +127,17 @@ function fixedParts(options: RulePlanOptions): string[] {
   const { nodeIPs, serviceRanges = [], family = "IPv4" } = options;
   const { ip, addressType } = wordsOf[family];
   const layout = layoutOf(family);
+  const toLocal = family === "IPv4" ? "fib daddr type local" : "ip6 daddr != ::1 fib daddr type local";
+  const toNode = options.servesAllAddresses ? toLocal : "IP daddr @nodeport-ips";
   const add = (kind: string, rest: string): string =>
-    declare(layout, kind, rest.replaceAll(/\bADDRESS\b/g, addressType).replaceAll(/\bIP\b/g, ip));
+    declare(
+      layout,
+      kind,
+      rest
+        .replace("TO_NODE", toNode)
+        .replaceAll(/\bADDRESS\b/g, addressType)
+        .replaceAll(/\bIP\b/g, ip),
+    );
   const shared = protocols.map(
     (protocol) => [sharedChain(protocol), [...masqueradeFromOutside(options), ...sharedRules(protocol, options)]] as const,
   );

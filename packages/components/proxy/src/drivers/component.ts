@@ -45,6 +45,7 @@ async function start(options: ProxyOptions, context: ComponentContext): Promise<
     clusterCIDR: options.clusterCidr,
     minSyncPeriodMs: options.nftablesMinSyncPeriod,
     closeWaitMs: options.conntrackTcpTimeoutCloseWait,
+    servesAllAddresses: options.nodeportAddresses === "",
     servesServices: options.proxyMode === "nftables",
     keepsPodNetwork: options.podNetwork,
   });

@@ -1,9 +1,12 @@
 // Makes the kernel forget connections to endpoints that are gone.
+import { networkInterfaces } from "node:os";
 import type { Logger } from "@lenj/base";
 import { forgetFlows, listFlows } from "@lenj/syscalls/flows";
 import type { IPFamily } from "../core/ip-family.js";
 import type { ServicePort } from "../core/service-map.js";
 import { hasLostEndpoint, hasNewUDPTarget, planStaleFlows } from "../core/stale-flows.js";
+
+const localAddresses = (): string[] => Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
 
 export class FlowCleaner {
   readonly #portsByService = new Map<string, readonly ServicePort[]>();
@@ -18,9 +21,9 @@ export class FlowCleaner {
 
   /**
    * Takes the ports of the Services that changed, none for one that is gone, after the rules were brought to them; new connections then find
-   * their way. Returns how many flows were forgotten.
+   * their way. Returns how many flows were forgotten. Without `nodeIPs`, all local addresses serve node ports.
    */
-  async clean(changed: ReadonlyMap<string, readonly ServicePort[]>, nodeIPs: readonly string[]): Promise<number> {
+  async clean(changed: ReadonlyMap<string, readonly ServicePort[]>, nodeIPs?: readonly string[]): Promise<number> {
     const before = [...changed.keys()].flatMap((service) => this.#portsByService.get(service) ?? []);
     const ports = [...changed.values()].flat();
     for (const [service, own] of changed) {
@@ -31,7 +34,7 @@ export class FlowCleaner {
     this.#isFirst = false;
     if (!isNeeded) return 0;
     try {
-      const stale = planStaleFlows(ports, await listFlows(this.family), nodeIPs);
+      const stale = planStaleFlows(ports, await listFlows(this.family), nodeIPs ?? localAddresses());
       await forgetFlows(this.family, stale);
       return stale.length;
     } catch (error) {

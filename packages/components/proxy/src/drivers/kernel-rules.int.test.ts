@@ -163,10 +163,10 @@ describeNeeding(["root", "ip", "nft", "conntrack"], "rules in the kernel", () =>
     expect(inNamespace([formatFullSync(rules, options)], askMany("10.200.1.1", 30_080, 40))).toEqual(["10.244.1.2", "10.244.1.3"]);
   });
 
-  it("serve a node port on 127.0.0.1", () => {
-    const given = { ...options, nodeIPs: [...options.nodeIPs, "127.0.0.1"] };
+  it.each(["127.0.0.1", "127.0.0.2", "10.200.1.1"])("serve a node port on all local addresses, such as %s", (address) => {
+    const given = { ...options, servesAllAddresses: true };
     const rules = planRules([port({ clusterEndpoints: two, nodePort: 30_080 })], given);
-    expect(inNamespace([formatFullSync(rules, given)], askMany("127.0.0.1", 30_080, 40))).toEqual(["10.244.1.2", "10.244.1.3"]);
+    expect(inNamespace([formatFullSync(rules, given)], askMany(address, 30_080, 40))).toEqual(["10.244.1.2", "10.244.1.3"]);
   });
 
   it("keep a client with its endpoint under session affinity", () => {

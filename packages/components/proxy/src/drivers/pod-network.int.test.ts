@@ -82,12 +82,12 @@ describeNeeding(["root", "ip", "nft"], "SyncLoop", () => {
       const { Registry } = await import("prom-client");
       const informer = { addHandler() {}, addIndex() {}, lister: { get() {}, list: () => [], byIndex: () => [] } };
       const informers = { informer: () => informer, waitForSync: async () => {} };
-      const options = { nodeName: "n1", clusterCIDR: "10.244.0.0/16", minSyncPeriodMs: 0, closeWaitMs: 0, keepsPodNetwork: true, servesServices: ${servesServices} };
+      const options = { nodeName: "n1", clusterCIDR: "10.244.0.0/16", minSyncPeriodMs: 0, closeWaitMs: 0, keepsPodNetwork: true, servesAllAddresses: true, servesServices: ${servesServices} };
       const loop = new SyncLoop({ ...options, informers, clock: new SystemClock(), logger, metrics: new Registry() });
       void loop.run(new AbortController().signal);
       for (let tries = 0; tries < 1000 && !loop.hasSynced; tries++) await new Promise((resolve) => setTimeout(resolve, 20));
       show("cat", "/proc/sys/net/ipv4/conf/all/route_localnet");
-      console.log(loop.hasSynced, String(execFileSync("nft", ["list", "ruleset"])).includes("elements = { 127.0.0.1 }"));
+      console.log(loop.hasSynced, String(execFileSync("nft", ["list", "ruleset"])).includes("fib daddr type local meta l4proto"));
       await loop.close();
       process.exit();`);
     expect(output).toBe(`${Number(servesServices)}\ntrue ${servesServices}`);

@@ -24,6 +24,7 @@ export interface ServiceKeeperOptions {
   readonly logger: Logger;
   readonly nodeName: string;
   readonly clusterCIDR: string;
+  readonly servesAllAddresses: boolean;
   readonly onChange: () => void;
   readonly isHealthy: () => boolean;
   readonly onHealthPortFailure: HealthPorts["onFailure"];
@@ -66,7 +67,7 @@ export class ServiceKeeper {
 
   /** Brings the kernel to the services as they are. Rejects when it refused. */
   async sync(nodes: readonly corev1.Node[]): Promise<{ services: number; rulesChanged: boolean; flowsForgotten: number }> {
-    const { nodeName, clusterCIDR } = this.options;
+    const { nodeName, clusterCIDR, servesAllAddresses } = this.options;
     const hasNumgen = await this.#hasNumgen;
     const own = nodes.find((node) => node.metadata?.name === nodeName);
     const ranges = this.#ranges.lister.list().flatMap(({ spec }) => (spec?.cidrs ?? []).map(inStandardForm));
@@ -77,7 +78,8 @@ export class ServiceKeeper {
       const options = {
         clusterCIDR: rangeOf(clusterCIDR, family),
         serviceRanges,
-        nodeIPs: [...(nodeIP === undefined ? [] : [nodeIP]), ...(family === "IPv4" ? ["127.0.0.1"] : [])],
+        nodeIPs: nodeIP === undefined ? [] : [nodeIP],
+        servesAllAddresses,
         family,
         hasNumgen,
       };
@@ -92,7 +94,7 @@ export class ServiceKeeper {
         for (const key of changes.keys()) kept.changed.add(key);
         throw error;
       }
-      result.flowsForgotten += await kept.flows.clean(changes, options.nodeIPs);
+      result.flowsForgotten += await kept.flows.clean(changes, servesAllAddresses ? undefined : options.nodeIPs);
       result.services = Math.max(result.services, changes.size);
     }
     const checked = this.#services.lister.byIndex(checkedIndex, checkedIndex);

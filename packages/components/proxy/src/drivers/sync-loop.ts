@@ -25,6 +25,7 @@ export interface SyncLoopOptions {
   readonly clusterCIDR: string;
   readonly minSyncPeriodMs: number;
   readonly closeWaitMs: number;
+  readonly servesAllAddresses: boolean;
   /** False: another proxy does, and only the pods' network is kept. */
   readonly servesServices: boolean;
   /** False: a CNI plugin does. */
@@ -133,7 +134,7 @@ export class SyncLoop {
     const services = await this.#serviceKeeper?.sync(nodes);
     if (isFirst && services !== undefined) {
       rememberHalfClosed(this.options.closeWaitMs, logger);
-      routeLoopback(logger);
+      if (this.options.servesAllAddresses) routeLoopback(logger);
     }
     const routesChanged = await this.#podNetwork?.sync(planRoutes(nodes, nodeName));
     const tookMs = clock.monotonicMs() - startedMs;

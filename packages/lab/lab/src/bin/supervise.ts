@@ -24,6 +24,7 @@ import { scaleOperation } from "../backends/namespaces/nodes/drivers/scale-nodes
 import { receiveStart } from "../backends/supervision/drivers/hand-over.js";
 import { keepPodRoutes } from "../backends/supervision/drivers/pod-routes.js";
 import { recordAnswers } from "../events/drivers/record-reactions.js";
+import { entrancesOf } from "../shared-network/drivers/entrances.js";
 import { readLab } from "../state/drivers/lab-state.js";
 import { servesGrpc } from "../state/drivers/pki.js";
 import { mappingListener } from "../topology/kind-cluster.js";
@@ -48,6 +49,7 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
   const pullRequests = new PullRequestQueue();
   const ports = new LoadBalancerPorts(supervisor.gateway, { client, clock, random: new SystemRandom() });
   supervisor.addCloser(() => ports.close());
+  const watchEntrances = entrancesOf(supervisor, () => ports.services);
   const groupNodes = new GroupNodes({ supervisor, client, clock, signal: parts.signal });
   const scaleNodes = scaleOperation(parts);
   const scale: typeof scaleNodes = async (nodes, options) => {
@@ -59,7 +61,12 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
     ...parts,
     throttles,
     operations: { scale, ...snapshotOperations(paths, client, observer.summary, () => supervisor.volumes.drain()) },
-    internal: { ...pullHandlers(pullRequests), ...portHandlers(ports, events), ...groupNodeHandlers(groupNodes) },
+    internal: {
+      ...pullHandlers(pullRequests),
+      ...portHandlers(ports, events),
+      ...groupNodeHandlers(groupNodes),
+      watchEntrances: (_, send, signal) => watchEntrances((routes) => send({ routes: Object.fromEntries(routes) }), signal),
+    },
     listener: listeners[start.listeners.indexOf("lab-api")],
   });
   onListening();
@@ -97,7 +104,7 @@ async function main(start: SupervisorStart, listeners: readonly Server[]): Promi
     supervisor.addCloser(
       recordAnswers({ readStores: observer.readStores, readLinks: observer.readLinks, client, clock, events, logs: paths.logs }),
     );
-    supervisor.addCloser(keepPodRoutes(supervisor, client, clock, logger));
+    supervisor.addCloser(keepPodRoutes(supervisor, watchEntrances, client, clock, logger));
     groupNodes.start();
     ingress.watch();
     ports.watch();

@@ -28,16 +28,24 @@ it("names two ranges that keep clusters from being connected", () => {
 
 it("routes to a peer's pods only if each names the other, and never through a private address", () => {
   const pods = new Map(Object.entries({ "10.20.1.0/24": "10.200.33.2", "10.20.2.0/24": "10.200.4.1", "10.244.0.5": "10.200.33.2" }));
+  const entrances = new Map(
+    Object.entries({ "10.200.66.0/23": "10.200.33.1", "10.21.0.0/24": "10.200.33.1", "10.200.66.7": "10.200.33.3" }),
+  );
   const routesOf = (connectedTo: string[]) =>
     Object.fromEntries(
-      planPeerRoutes(cluster("a", 0, {}, ["b"]), cluster("b", 1, { ...own, hasIPv6: true, nodeGroups: ["a,max=1"] }, connectedTo), pods),
+      planPeerRoutes(
+        cluster("a", 0, {}, ["b"]),
+        cluster("b", 1, { ...own, hasIPv6: true, nodeGroups: ["a,max=1"] }, connectedTo),
+        pods,
+        entrances,
+      ),
     );
-  expect(routesOf([])).toEqual({ "10.200.66.0/23": "10.200.33.1" });
+  expect(routesOf([])).toEqual({ "10.200.66.0/23": "10.200.33.1", "10.200.66.7": "10.200.33.3" });
   expect(routesOf(["a"])).toEqual({
     "10.200.66.0/23": "10.200.33.1",
     "10.20.0.0/16": "10.200.33.1",
     "10.21.0.0/24": "10.200.33.1",
     "10.20.1.0/24": "10.200.33.2",
-    "10.20.2.0/24": "10.200.33.1",
+    "10.200.66.7": "10.200.33.3",
   });
 });

@@ -101,14 +101,14 @@ export function findOverlap(clusters: readonly ClusterConfig[]): string | undefi
 export const isInPodSubnet = (range: string, config: LabConfig): boolean =>
   rangesOf(config).pods.some((subnet) => isInRange(range.replace(/\/.*/, ""), subnet));
 
-/** The routes by which a cluster's hosts reach a peer. Its first node forwards what no node can take directly. */
-export function planPeerRoutes(own: ClusterConfig, peer: ClusterConfig, podRoutes: PodRoutes): PodRoutes {
-  const viaFirstNode = (range: string): [string, string] => [range, nodeAddress(1, peer)];
-  const pods = [...podRoutes]
-    .filter(([range]) => isInPodSubnet(range, peer))
-    .map(([range, node]): [string, string] => (isPrivate(node, peer) ? viaFirstNode(range) : [range, node]));
-  const connected = areConnected(own, peer) ? [...routedRangesOf(peer).map(viaFirstNode), ...pods] : [];
-  const routes = [viaFirstNode(loadBalancerRangeOf(peer)), ...connected];
+export const isLoadBalancer = (range: string, config: Placed): boolean => isInRange(range.replace(/\/.*/, ""), loadBalancerRangeOf(config));
+
+/** The routes by which a cluster's hosts reach a peer. Its entrance for Services also forwards what no node can take directly. */
+export function planPeerRoutes(own: ClusterConfig, peer: ClusterConfig, podRoutes: PodRoutes, entrances: PodRoutes): PodRoutes {
+  const [balancers, entrance] = [[...entrances].filter(([range]) => isLoadBalancer(range, peer)), entrances.get(loadBalancerRangeOf(peer))];
+  const forwarded = entrance === undefined ? [] : routedRangesOf(peer).map((range): [string, string] => [range, entrance]);
+  const pods = [...podRoutes].filter(([range, node]) => isInPodSubnet(range, peer) && !isPrivate(node, peer));
+  const routes = [...balancers, ...(areConnected(own, peer) ? [...forwarded, ...pods] : [])];
   return new Map(routes.filter(([range]) => own.hasIPv6 === true || !range.includes(":")));
 }
 

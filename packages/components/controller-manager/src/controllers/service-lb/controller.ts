@@ -8,7 +8,15 @@ import type { corev1, rbacv1 } from "@lenj/proto/k8s";
 import type { Controller, ControllerContext } from "../../controller-context.js";
 import { AddressPool } from "./address-pool.js";
 import { describeOtherBalancer, findBalancerAccounts } from "./other-balancers.js";
-import { isGuarded, type ObservedBalancer, type ObservedBesideOther, planBalancer, planBesideOther, wantsBalancer } from "./plan.js";
+import {
+  hasIPv4,
+  isGuarded,
+  type ObservedBalancer,
+  type ObservedBesideOther,
+  planBalancer,
+  planBesideOther,
+  wantsBalancer,
+} from "./plan.js";
 
 export function createServiceLBController(context: ControllerContext): Controller {
   const services = context.informers.informer<corev1.Service>(resources.services);
@@ -46,6 +54,7 @@ export function createServiceLBController(context: ControllerContext): Controlle
   });
 
   const choose = (service: corev1.Service): string | undefined => {
+    if (!hasIPv4(service)) return undefined;
     const owner = ownerOf(service);
     const { loadBalancerIP: wanted = "" } = service.spec ?? {};
     if (wanted !== "") return pool.claim(wanted, owner) ? wanted : undefined;

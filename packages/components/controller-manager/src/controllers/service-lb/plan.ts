@@ -13,7 +13,7 @@ const fieldManager = "lenj-load-balancer";
 
 export interface ObservedBalancer {
   readonly object: corev1.Service;
-  /** What the Service may have; undefined: nothing is free, or not the one that it asks for. */
+  /** What the Service may have; undefined: nothing is free, or not the address or family that it asks for. */
   readonly address: string | undefined;
 }
 
@@ -26,6 +26,8 @@ export interface ObservedBesideOther {
 
 export const wantsBalancer = ({ metadata, spec }: corev1.Service): boolean =>
   spec?.type === "LoadBalancer" && spec.loadBalancerClass === undefined && metadata?.deletionTimestamp === undefined;
+
+export const hasIPv4 = ({ spec }: corev1.Service): boolean => spec?.ipFamilies?.includes("IPv4") !== false;
 
 export const isGuarded = ({ metadata }: corev1.Service): boolean => metadata?.finalizers?.includes(CLEANUP_FINALIZER) === true;
 
@@ -44,10 +46,11 @@ export function planBalancer({ object, address }: ObservedBalancer): Plan {
     // The answer to this write leads back here, for the address.
     if (!isGuarded(object))
       return { actions: [guard(object, [...finalizers, CLEANUP_FINALIZER], "its address must be released on deletion")] };
-    if (address === undefined) {
+    if (address === undefined || !hasIPv4(object)) {
       const { loadBalancerIP = "" } = object.spec ?? {};
-      const problem =
+      const shortage =
         loadBalancerIP === "" ? "no address is free" : `address ${loadBalancerIP} is in use, or outside the load balancer range`;
+      const problem = hasIPv4(object) ? shortage : "this load balancer has only IPv4 addresses, and spec.ipFamilies lacks IPv4";
       const message = `Error syncing load balancer: failed to ensure load balancer: ${problem}`;
       return { problem, events: [{ type: "Warning", reason: "SyncLoadBalancerFailed", message }] };
     }

@@ -2,6 +2,7 @@ import { resources } from "@lenj/client";
 import type { corev1, rbacv1 } from "@lenj/proto/k8s";
 import { startTestCluster, type TestCluster } from "../../testing/test-cluster.js";
 import { createServiceLBController } from "./controller.js";
+import { CLEANUP_FINALIZER, planBalancer } from "./plan.js";
 
 const start = (range = "10.200.64.0/29") =>
   startTestCluster({ controllers: [createServiceLBController], config: { loadBalancerRange: range } });
@@ -43,6 +44,14 @@ describe("load balancers", () => {
     expect((await ips())[waiting]).toBe(given["a"]);
     await cluster.close();
   }, 60_000);
+
+  it("stay pending, and say why, without IPv4", () => {
+    const object = { ...service("a", { ipFamilies: ["IPv6"] }), metadata: { finalizers: [CLEANUP_FINALIZER] } };
+    expect(planBalancer({ object, address: "10.200.64.1" })).toEqual({
+      problem: expect.stringContaining("only IPv4"),
+      events: [expect.objectContaining({ type: "Warning", reason: "SyncLoadBalancerFailed" })],
+    });
+  });
 
   it("are left alone when they are of another's class, whose controller has the same finalizer", async () => {
     const cluster = await start();

@@ -1,13 +1,8 @@
 // Through which node the lab's bridge reaches each pod. Pure.
 
 import { labRanges, parseIP, parseIPRange } from "@lenj/base";
-import { isReady } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
-import { loadBalancerRangeOf } from "../../shared-network/plan.js";
 import { addressPlan } from "../../topology/addresses.js";
-import type { LabConfig } from "../../topology/config.js";
-import { nodesOf } from "../../topology/nodes.js";
-import { rangesOf } from "../../topology/ranges.js";
 import type { Host } from "../../topology/spec.js";
 
 function isIn(ranges: readonly string[], text: string): boolean {
@@ -41,13 +36,4 @@ export function planPodRoutes(
       return address === undefined ? [] : destinations.map((destination) => [destination, address] as const);
     }),
   );
-}
-
-/** For a lab without a proxy of its own: Services and load balancers, through the first node that is Ready. */
-export function planServiceRoutes(config: LabConfig, nodes: readonly corev1.Node[]): [range: string, node: string][] {
-  const own = nodesOf(config);
-  const node = own.find(({ name }) => nodes.some((one) => one.metadata?.name === name && isReady(one))) ?? own[0];
-  return config.lacksServiceProxy && node
-    ? [...rangesOf(config).services, loadBalancerRangeOf(config)].map((range) => [range, node.address])
-    : [];
 }

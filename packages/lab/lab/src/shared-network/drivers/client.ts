@@ -4,17 +4,20 @@
 // N1. It is on the nodes' network as the host is with kind on Linux: it reaches what answers there, and has no route to pods or Services.
 // N2. What listens on the host's loopback is at the same address in it, so kubeconfigs, registries and resolvers work unchanged.
 // N3. It has a link of its own to each cluster, also to one that starts later, so a fault between clusters leaves it alone.
+
 import { setTimeout } from "node:timers/promises";
 import { KeyedLock, messageOf } from "@lenj/base";
 import { programFile } from "@lenj/base/programs";
 import { supervisorMethods } from "../../api/drivers/lab-channel.js";
 import { asRootBeside, insideNetworkOf } from "../../backends/namespaces/drivers/lab-namespaces.js";
 import { formatClientLines, formatClientLink } from "../../backends/namespaces/network/address-lines.js";
+import { PodRouteTable } from "../../backends/namespaces/network/drivers/pod-route-table.js";
 import { startClientSlirp } from "../../backends/namespaces/network/drivers/slirp.js";
 import { SocketBinder } from "../../backends/namespaces/network/drivers/socket-binder.js";
 import { nodeArgs } from "../../host/drivers/own-programs.js";
 import { run, systemPath } from "../../host/drivers/run.js";
 import { describeStopped, type Lab, readLabPid } from "../../state/drivers/lab-state.js";
+import { isLoadBalancer } from "../plan.js";
 import { addClient, clientMark } from "./client-list.js";
 import {
   findNeighbour,
@@ -111,9 +114,21 @@ export class NetworkClient {
     try {
       await this.#runIP([formatVeth(link, pid), ...formatClientLink(link, this.address, lab.config)]);
       await withChannel(lab, (channel) => channel.call(supervisorMethods.addClient, { name: link }));
+      await new Promise<void>((onRouted, onFailed) => this.#routeToBalancers(lab, onRouted).then(onRouted, onFailed));
     } catch (cause) {
       if (readLabPid(lab) === pid) throw new Error(`Cannot reach the lab in ${lab.paths.state}: ${messageOf(cause)}`, { cause });
     }
+  }
+
+  /** Until the lab or this client ends. */
+  #routeToBalancers(lab: Lab, onRouted: () => void): Promise<void> {
+    const table = new PodRouteTable({ runLines: (lines) => this.#runIP(lines) });
+    return withChannel(lab, async (channel) => {
+      for await (const { routes } of channel.stream(supervisorMethods.watchEntrances, {}, this.#closed.signal)) {
+        await table.update(() => new Map(Object.entries(routes).filter(([range]) => isLoadBalancer(range, lab.config))));
+        onRouted();
+      }
+    }).finally(() => this.#closed.signal.aborted || table.update(() => new Map()));
   }
 
   async #runIP(lines: readonly string[]): Promise<void> {

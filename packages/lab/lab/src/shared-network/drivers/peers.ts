@@ -2,7 +2,7 @@
 //
 // Owns:  the hosts behind which they are, the routes to them, and the file of names that cluster DNS reads.
 // P1. A peer is a host of this lab for as long as its supervisor responds, so faults can name it.
-// P2. Routes and names follow from the peers' lab.json and their routes to pods. Every change applies all of them again.
+// P2. Routes and names follow from the peers' lab.json and their routes to pods and Services. Every change applies all of them again.
 
 import { renameSync, writeFileSync } from "node:fs";
 import { attempt, KeyedLock, messageOf } from "@lenj/base";
@@ -10,7 +10,7 @@ import { untilAborted } from "../../api/drivers/grpc-serving.js";
 import { LabChannel, supervisorMethods } from "../../api/drivers/lab-channel.js";
 import type { SupervisorHandlers } from "../../api/drivers/lab-server.js";
 import type { HitCounters } from "../../backends/backend.js";
-import { PodRouteTable } from "../../backends/namespaces/network/drivers/pod-route-table.js";
+import { PodRouteTable, runLinesIn } from "../../backends/namespaces/network/drivers/pod-route-table.js";
 import type { LabSupervisor } from "../../backends/supervision/drivers/lab-supervisor.js";
 import type { Link } from "../../backends/supervision/partitions.js";
 import { run } from "../../host/drivers/run.js";
@@ -44,6 +44,7 @@ interface Peer {
   readonly state: string;
   config: ClusterConfig;
   podRoutes: PodRoutes;
+  entrances: PodRoutes;
 }
 
 /** What one start of a node has been given. */
@@ -128,7 +129,7 @@ export class NetworkPeers {
     this.onChanged();
     return this.#inTurn(async () => {
       await this.#cuts.onPoweredOn(node);
-      this.#nodes.set(node, { routes: new PodRouteTable({ namespace: node }) });
+      this.#nodes.set(node, { routes: new PodRouteTable({ runLines: runLinesIn(node) }) });
       await this.#apply();
     });
   }
@@ -143,7 +144,7 @@ export class NetworkPeers {
 
   async #addCluster(link: string, state: string): Promise<void> {
     const lab = readLab(state);
-    const peer: Peer = { state, config: lab.config as ClusterConfig, podRoutes: new Map() };
+    const peer: Peer = { state, config: lab.config as ClusterConfig, podRoutes: new Map(), entrances: new Map() };
     const name = peerNameOf(peer.config.kind);
     await this.supervisor.built;
     await this.#inTurn(async () => {
@@ -156,14 +157,20 @@ export class NetworkPeers {
 
   /** P1 */
   async #follow(name: string, peer: Peer, channel: LabChannel): Promise<void> {
-    try {
-      for await (const { routes } of channel.stream(supervisorMethods.watchPodRoutes, {})) {
-        peer.podRoutes = new Map(Object.entries(routes));
+    const follow = async (
+      method: (typeof supervisorMethods)["watchPodRoutes" | "watchEntrances"],
+      field: "podRoutes" | "entrances",
+    ): Promise<void> => {
+      for await (const { routes } of channel.stream(method, {})) {
+        peer[field] = new Map(Object.entries(routes));
         await this.#inTurn(() => this.#apply()).catch(this.#warn);
       }
-    } catch {
-      // Its supervisor has ended.
-    }
+    };
+    // They end with its supervisor.
+    await Promise.allSettled([
+      follow(supervisorMethods.watchPodRoutes, "podRoutes"),
+      follow(supervisorMethods.watchEntrances, "entrances"),
+    ]);
     channel.close();
     await this.#inTurn(async () => {
       // The cluster may have started again already.
@@ -188,7 +195,7 @@ export class NetworkPeers {
     for (const peer of peers) peer.config = attempt(() => readLab(peer.state).config as ClusterConfig) ?? peer.config;
     const configs = peers.map((peer) => peer.config);
     this.#writeNames([own, ...configs]);
-    const routes = new Map(peers.flatMap((peer) => [...planPeerRoutes(own, peer.config, peer.podRoutes)]));
+    const routes = new Map(peers.flatMap((peer) => [...planPeerRoutes(own, peer.config, peer.podRoutes, peer.entrances)]));
     const connected = configs.filter((peer) => areConnected(own, peer));
     const applyOnNode = async ([name, node]: readonly [string, NodeState]): Promise<void> => {
       const rules = connected.length > 0 || node.rules !== undefined ? formatKeptSources(own, connected) : undefined;

@@ -2,7 +2,7 @@
 import { labRanges } from "@lenj/base";
 import { remoteBridgeAddress } from "../../../remote-hosts/link.js";
 import { loadBalancerRangeOf, nodeRangeOf, privateRangesOf, publicAddressOf } from "../../../shared-network/plan.js";
-import { addressIPv6Of, addressPlan, nodeAddress } from "../../../topology/addresses.js";
+import { addressIPv6Of, addressPlan } from "../../../topology/addresses.js";
 import type { LabConfig } from "../../../topology/config.js";
 import { rangesOf } from "../../../topology/ranges.js";
 import type { Host } from "../../../topology/spec.js";
@@ -93,7 +93,6 @@ export function formatClientLink(link: string, address: string, config: LabConfi
   return [
     ...formatIsolatedPort(link),
     ...addressLines(address, bridge, config),
-    `route replace ${loadBalancerRangeOf(config)} via ${config.kind === undefined ? addressPlan.address : nodeAddress(1, config)}`,
     // The program may add routes of its own, as on a host.
     ...[...pods, ...services].map((range) => `route replace unreachable ${range} metric 10000`),
   ];

@@ -28,12 +28,15 @@ const isServedByLenj = ({ metadata, spec, status }: corev1.Service): boolean =>
   metadata?.finalizers?.includes("service.kubernetes.io/load-balancer-cleanup") === true &&
   (status?.loadBalancer?.ingress ?? []).some(({ ip }) => ip !== undefined && isInRange(ip, labRanges.loadBalancers));
 
+const clusterIPv4Of = ({ clusterIP, clusterIPs = [] }: corev1.ServiceSpec): string | undefined =>
+  clusterIPs.find((ip) => !ip.includes(":")) ?? clusterIP;
+
 export const portsOf = ({ metadata = {}, spec = {}, status = {} }: corev1.Service): ServicePort[] =>
   spec.type !== "LoadBalancer" || !isServedByLenj({ metadata, spec, status }) || !admitsHost(metadata, spec)
     ? []
     : (spec.ports ?? [])
         .filter(({ protocol = "TCP" }) => protocol === "TCP")
-        .map(({ port }) => ({ name: `${metadata.namespace}/${metadata.name}:${port}`, port, to: `${spec.clusterIP}:${port}` }));
+        .map(({ port }) => ({ name: `${metadata.namespace}/${metadata.name}:${port}`, port, to: `${clusterIPv4Of(spec)}:${port}` }));
 
 /** What to say to who listens, after a Service changed from `before` to `after`. */
 export function changedPorts(before: readonly ServicePort[], after: readonly ServicePort[]): ServicePort[] {

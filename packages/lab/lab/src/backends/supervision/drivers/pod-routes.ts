@@ -1,13 +1,14 @@
 // Keeps the lab's routes to pods current. A node whose Node object is deleted registers again, and gets another pod CIDR.
 //
-// Pods are watched only once a CNI plugin may choose their addresses.
+// Pods are watched only once a CNI plugin may choose their addresses. Without a proxy of its own, the lab reaches Services through a node.
 
 import { type Clock, defined, delay, equalJSON, type Logger, Notifier, SystemRandom, TaskGroup } from "@lenj/base";
 import { type ApiClient, type Informer, InformerFactory, type InformerHandler, type KubeObject, resources } from "@lenj/client";
-import { isReady } from "@lenj/client/object-state";
 import type { corev1 } from "@lenj/proto/k8s";
+import type { WatchEntrances } from "../../../shared-network/drivers/entrances.js";
 import { findSecondNetwork } from "../../../status/pod-network.js";
-import { planPodRoutes, planServiceRoutes } from "../pod-routes.js";
+import type { PodRoutes } from "../../../topology/spec.js";
+import { planPodRoutes } from "../pod-routes.js";
 import type { LabSupervisor } from "./lab-supervisor.js";
 
 const retryMs = 1_000;
@@ -22,7 +23,13 @@ function keepAddresses({ metadata = {}, spec, status }: corev1.Pod): corev1.Pod 
 }
 
 /** Returns a function that stops it. */
-export function keepPodRoutes(supervisor: LabSupervisor, client: ApiClient, clock: Clock, logger: Logger): () => Promise<void> {
+export function keepPodRoutes(
+  supervisor: LabSupervisor,
+  watchEntrances: WatchEntrances,
+  client: ApiClient,
+  clock: Clock,
+  logger: Logger,
+): () => Promise<void> {
   const informers = new InformerFactory({ client, clock, random: new SystemRandom() });
   const [changes, tasks] = [new Notifier(), new TaskGroup()];
   const handlerFor = <T extends KubeObject>(relevant: (object: T) => unknown): InformerHandler<T> => ({
@@ -31,8 +38,14 @@ export function keepPodRoutes(supervisor: LabSupervisor, client: ApiClient, cloc
     onDelete: () => changes.notify(),
   });
   const nodes = informers.informer<corev1.Node>(resources.nodes, { labelSelector: "lenj.dev/fake!=true" });
-  nodes.addHandler(handlerFor((node) => [node.spec?.podCIDRs ?? [], findSecondNetwork(node) ?? "", isReady(node)]));
+  nodes.addHandler(handlerFor((node) => [node.spec?.podCIDRs ?? [], findSecondNetwork(node) ?? ""]));
   let pods: Informer<corev1.Pod> | undefined;
+  let entrances: PodRoutes = new Map();
+  const onEntrances = (routes: PodRoutes): void => {
+    entrances = routes;
+    changes.notify();
+  };
+  if (supervisor.config.lacksServiceProxy) tasks.run("entrances", (signal) => watchEntrances(onEntrances, signal));
   const sync = async (): Promise<void> => {
     if (pods === undefined && (supervisor.config.lacksPodNetwork || nodes.lister.list().some(findSecondNetwork))) {
       pods = informers.informer<corev1.Pod>(resources.pods, { transform: keepAddresses });
@@ -40,7 +53,7 @@ export function keepPodRoutes(supervisor: LabSupervisor, client: ApiClient, cloc
       informers.start();
     }
     const ofPods = planPodRoutes(supervisor.hosts, nodes.lister.list(), pods?.lister.list() ?? []);
-    await supervisor.setPodRoutes(new Map([...ofPods, ...planServiceRoutes(supervisor.config, nodes.lister.list())]));
+    await supervisor.setPodRoutes(new Map([...ofPods, ...entrances]));
   };
   informers.start();
   tasks.run("pod routes", async (signal) => {

@@ -3,13 +3,13 @@
 // Owns:  the proxy's process. It runs only while somebody needs it.
 
 import { pollUntil, SystemClock } from "@lenj/base";
+import { proxyHealthPort } from "../../../../shared-network/entrances.js";
 import { readPage } from "../../../../status/drivers/read-page.js";
 import type { LabConfig, LabPaths } from "../../../../topology/config.js";
 import { nodeName } from "../../../../topology/nodes.js";
 import { type RangeConfig, rangesOf } from "../../../../topology/ranges.js";
 import type { SupervisedProcess } from "../../drivers/supervised-process.js";
 
-const proxyHealthPort = 10256;
 const readyMsMax = 30_000;
 const pollMs = 50;
 const stopGraceMs = 2_000;
@@ -38,6 +38,8 @@ export class Gateway {
     return [
       `--kubeconfig=${paths.kubeconfigs}/${nodeName(1, config)}-proxy`,
       "--hostname-override=gateway",
+      // It is no node, so no address serves node ports.
+      "--nodeport-addresses=primary",
       `--cluster-cidr=${rangesOf(config).pods.join()}`,
       `--healthz-bind-address=127.0.0.1:${proxyHealthPort}`,
       ...(config.lacksPodNetwork ? ["--pod-network=false"] : []),

@@ -2,7 +2,7 @@
 //
 // Owns:  the way into Services, while Lenj's load balancer serves one.
 import type { Clock, Random } from "@lenj/base";
-import { type ApiClient, InformerFactory, objectName, resources } from "@lenj/client";
+import { type ApiClient, type Informer, InformerFactory, objectName, resources } from "@lenj/client";
 import type { corev1 } from "@lenj/proto/k8s";
 import { changedPorts, portsOf, type ServicePort } from "../load-balancer-ports.js";
 import type { ServiceGateway } from "./gateway.js";
@@ -10,6 +10,7 @@ import type { ServiceGateway } from "./gateway.js";
 export class LoadBalancerPorts {
   readonly #wanted = new Map<string, ServicePort>();
   readonly #informers: InformerFactory;
+  readonly #services: Informer<corev1.Service>;
   #send: ((port: ServicePort) => void) | undefined;
   #entered: Promise<void> | undefined;
   /** Keeps the changes in order across restarts of the gateway. */
@@ -20,6 +21,12 @@ export class LoadBalancerPorts {
     ports: { readonly client: ApiClient; readonly clock: Clock; readonly random: Random },
   ) {
     this.#informers = new InformerFactory(ports);
+    this.#services = this.#informers.informer<corev1.Service>(resources.services, { fieldSelector: "spec.type=LoadBalancer" });
+  }
+
+  /** Those of type LoadBalancer. */
+  get services(): readonly corev1.Service[] {
+    return this.#services.lister.list();
   }
 
   watch(): void {
@@ -29,7 +36,7 @@ export class LoadBalancerPorts {
       for (const port of changedPorts(before, after)) this.#tell(port);
       if (this.#wanted.size === 0) this.#leave();
     };
-    this.#informers.informer<corev1.Service>(resources.services, { fieldSelector: "spec.type=LoadBalancer" }).addHandler({
+    this.#services.addHandler({
       onAdd: (service) => onChange(service, portsOf(service)),
       onUpdate: (_, service) => onChange(service, portsOf(service)),
       onDelete: (service) => onChange(service, []),

@@ -6,12 +6,17 @@ import type { PodRoutes } from "../../../../topology/spec.js";
 import { inFamilyOf } from "../address-lines.js";
 
 export interface PodRouteOptions {
-  /** Default: the bridge's. */
-  readonly namespace?: string;
+  /** Runs `ip -batch` in the namespace of the routes. Default: in the bridge's. */
+  readonly runLines?: (lines: readonly string[]) => Promise<unknown>;
   /** The address from which the namespace itself sends. */
   readonly source?: string;
   readonly onChanged?: () => void;
 }
+
+export const runLinesIn =
+  (namespace?: string) =>
+  (lines: readonly string[]): Promise<unknown> =>
+    run("ip", [...(namespace === undefined ? [] : ["-n", namespace]), "-batch", "-"], { input: lines.join("\n") });
 
 export class PodRouteTable {
   #routes: PodRoutes = new Map();
@@ -24,7 +29,7 @@ export class PodRouteTable {
   }
 
   update(plan: (routes: PodRoutes) => PodRoutes): Promise<void> {
-    const { namespace, source, onChanged } = this.options;
+    const { runLines = runLinesIn(), source, onChanged } = this.options;
     const format = ([destination, node]: readonly [string, string]): string =>
       `${destination} via ${inFamilyOf(destination, node)}${source === undefined ? "" : ` src ${source}`}`;
     return this.#lock.run("", async () => {
@@ -34,7 +39,7 @@ export class PodRouteTable {
       // A route is replaced before it is deleted, so that a batch which failed half-way can run again.
       const lines = [...[...gone, ...changed].map((route) => `route replace ${route}`), ...gone.map((route) => `route del ${route}`)];
       if (lines.length === 0) return;
-      await run("ip", [...(namespace === undefined ? [] : ["-n", namespace]), "-batch", "-"], { input: lines.join("\n") });
+      await runLines(lines);
       this.#routes = after;
       onChanged?.();
     });
