@@ -114,7 +114,7 @@ export class NetworkClient {
     try {
       await this.#runIP([formatVeth(link, pid), ...formatClientLink(link, this.address, lab.config)]);
       await withChannel(lab, (channel) => channel.call(supervisorMethods.addClient, { name: link }));
-      await new Promise<void>((onRouted, onFailed) => this.#routeToBalancers(lab, onRouted).then(onRouted, onFailed));
+      await new Promise<void>((onRouted, onFailed) => void this.#routeToBalancers(lab, onRouted).then(onRouted, onFailed));
     } catch (cause) {
       if (readLabPid(lab) === pid) throw new Error(`Cannot reach the lab in ${lab.paths.state}: ${messageOf(cause)}`, { cause });
     }
