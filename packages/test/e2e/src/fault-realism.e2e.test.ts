@@ -69,6 +69,16 @@ describeLab("faults on real programs", () => {
       expect(await ask("post", "2")).toBe("200 2 reused");
     });
 
+    it("hits a connection that an earlier fault has left in its proxy", async () => {
+      for (const setCode of [503, 500, 502]) {
+        await client.inject({ type: "http-fault", target, port: 8080, setCode });
+        expect([await ask("post", "1"), await ask("post", "2")]).toEqual([`${setCode} 1 reused`, `${setCode} 2 reused`]);
+        expect(await hits()).toEqual([2]);
+        await client.clear({});
+      }
+      expect(await ask("post", "1")).toBe("200 1 reused");
+    });
+
     it("keeps the client's address, on open and new connections and after its end", async () => {
       const address = `::ffff:${await lab.must(["get", "pod/client", "-o", "jsonpath={.status.podIP}"])}`;
       await client.inject({ type: "http-fault", target, port: 8080, setCode: 202 });

@@ -2,7 +2,7 @@
 //
 // Arguments: the fault type, the port, and the name of its nftables table, which the supervisor deletes when this process has exited.
 // Each line of standard input lists all faults in JSON, each with an `id`. Once they are in effect, it is acknowledged with a line that has
-// the hits by ID. An empty list ends the proxy.
+// the hits by ID. After an empty list it gets no new connections. Later faults apply to those that it still has, and it exits without both.
 
 import { once } from "node:events";
 import { readFileSync } from "node:fs";
@@ -107,12 +107,20 @@ async function main(): Promise<void> {
         );
   const ports = http ?? (await serveDNS(sockets, () => faults));
   const undo = new Undo();
-  for await (const line of createInterface(process.stdin)) {
-    const isFirst = faults.length === 0;
-    const listed = JSON.parse(line) as ListedFault[];
+  const setFaults = (listed: readonly ListedFault[]): void => {
     for (const [id, end] of ends) if (!listed.some((fault) => fault.id === id) && ends.delete(id)) end.abort();
-    if (listed.length === 0) break;
-    if (isFirst) {
+    hasEnded = listed.length === 0;
+    faults = listed.map((fault) => {
+      const { signal: ended } = getOrInsert(ends, fault.id, () => new AbortController());
+      allowListeners(ended);
+      const own = (hits[fault.id] ??= { all: 0, probes: 0 });
+      return { ...fault, ended, onHit: (isProbe) => Object.assign(own, { all: own.all + 1, probes: own.probes + (isProbe ? 1 : 0) }) };
+    });
+  };
+  const lines = createInterface(process.stdin)[Symbol.asyncIterator]();
+  const readFaults = async (): Promise<ListedFault[] | undefined> => JSON.parse((await lines.next()).value ?? "null") ?? undefined;
+  for (let listed = await readFaults(); listed?.length; listed = await readFaults()) {
+    if (faults.length === 0) {
       await observeSidecar();
       await startRedirecting(ports, http === undefined ? "" : await findExceptions());
       await confirm();
@@ -120,22 +128,29 @@ async function main(): Promise<void> {
       if (http !== undefined) await takeOverConnections(table, http, sockets, hasModules, undo).catch(() => undo.run());
     }
     // Not earlier: a fault's span and duration count from its acknowledgement.
-    faults = listed.map((fault) => {
-      const { signal: ended } = getOrInsert(ends, fault.id, () => new AbortController());
-      allowListeners(ended);
-      const own = (hits[fault.id] ??= { all: 0, probes: 0 });
-      return { ...fault, ended, onHit: (isProbe) => Object.assign(own, { all: own.all + 1, probes: own.probes + (isProbe ? 1 : 0) }) };
-    });
+    setFaults(listed);
     acknowledge();
   }
-  [faults, hasEnded] = [[], true];
+  setFaults([]);
   await undo.run();
   await applyRules(stopRedirecting(table));
   acknowledge();
-  // A stream that has reached the proxy cannot leave it, and must not end with the fault. The pod's interface ends with the pod.
-  const hasSockets = (): boolean => sockets.clients.size + sockets.exchanges > 0;
+  const followLaterFaults = async (): Promise<never> => {
+    for (let listed = await readFaults(); listed !== undefined; listed = await readFaults()) {
+      setFaults(listed);
+      acknowledge();
+    }
+    setFaults([]);
+    return await new Promise(() => {});
+  };
+  await Promise.race([followLaterFaults(), drain(() => faults.length > 0)]);
+}
+
+/** A stream that has reached the proxy cannot leave it, and must not end with the fault. The pod's interface ends with the pod. */
+async function drain(hasFaults: () => boolean): Promise<void> {
+  const isBusy = (): boolean => hasFaults() || sockets.clients.size + sockets.exchanges > 0;
   const isNeeded = async (): Promise<boolean> =>
-    hasSockets() || (await tryRun("ss", unsettledSockets(sockets.sourcePorts))).stdout.trim() !== "" || hasSockets();
+    isBusy() || (await tryRun("ss", unsettledSockets(sockets.sourcePorts))).stdout.trim() !== "" || isBusy();
   do await setTimeout(500);
   while ((await isNeeded()) && Object.keys(networkInterfaces()).some((name) => name !== "lo"));
 }

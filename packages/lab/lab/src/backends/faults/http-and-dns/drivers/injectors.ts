@@ -3,6 +3,7 @@
 // Owns:  the proxy processes and their nftables tables.
 // I1. A table is deleted when its proxy exits, for whatever reason, and the proxy's faults end with it.
 // I2. After its last fault a proxy gets no new connections, but finishes the requests and streams that are in flight.
+// I3. Later faults have a new proxy, which cannot take connections from an earlier one. So the earlier one applies them too.
 
 import { type ChildProcessWithoutNullStreams, spawn } from "node:child_process";
 import { createInterface } from "node:readline";
@@ -21,8 +22,8 @@ import { removeRedirect } from "../redirect-rules.js";
 /** A proxy that takes longer is killed. */
 const acknowledgeMsMax = 60_000;
 
-/** Those that have faults. */
-const proxies = new Map<string, ProxyProcess>();
+/** Those that run. */
+const proxies = new Set<ProxyProcess>();
 let [tableCount, faultCount] = [0, 0];
 
 class ProxyProcess {
@@ -30,12 +31,19 @@ class ProxyProcess {
   readonly faults = new Map<number, Fault>();
   hits: Readonly<Record<number, { all: number; probes: number }>> = {};
   hasExited = false;
+  /** I2 */
+  isDraining = false;
   readonly #child: ChildProcessWithoutNullStreams;
   readonly #acknowledgements: AsyncIterator<string>;
   readonly #errors: Promise<string>;
   readonly #removeTable: () => Promise<unknown>;
 
-  constructor(type: string, port: number, pod: RunningPod) {
+  constructor(
+    readonly key: string,
+    type: string,
+    port: number,
+    pod: RunningPod,
+  ) {
     const table = `lenj-intercept-${++tableCount}`;
     const [program = "", ...args] = pod.enterNetwork();
     const node = [process.execPath, ...nodeArgs(["proxy"], programFile("lab/dist/bin/intercept.js"))];
@@ -45,6 +53,7 @@ class ProxyProcess {
     this.#removeTable = async () => pod.sandbox.isAlive && (await runNft(pod.enterNetwork(), removeRedirect(table)));
     const onExit = (): void => {
       this.hasExited = true;
+      proxies.delete(this);
       this.#removeTable().catch(() => {}); // If it had faults, `update` tries again.
     };
     this.#child.once("error", onExit).once("exit", onExit);
@@ -65,26 +74,30 @@ class ProxyProcess {
 async function start(fault: Fault<"dns-fault" | "http-fault">, pod: RunningPod, undo: Undo): Promise<void> {
   const port = fault.type === "dns-fault" ? 53 : fault.port;
   const key = `${pod.sandboxID} ${fault.type} ${port}`;
-  const known = proxies.get(key);
-  const proxy = known?.hasExited === false ? known : new ProxyProcess(fault.type, port, pod);
-  proxies.set(key, proxy);
-  const id = ++faultCount;
-  proxy.faults.set(id, fault);
+  const known = [...proxies].filter((one) => one.key === key);
+  const earlier = known.filter(({ isDraining }) => isDraining);
+  const proxy = known.find(({ isDraining }) => !isDraining) ?? new ProxyProcess(key, fault.type, port, pod);
+  proxies.add(proxy);
+  const [id, all] = [++faultCount, [proxy, ...earlier]];
   undo.endsWhen(() => proxy.hasExited, "its proxy has exited");
-  const readHits = (): number => {
-    const { all = 0, probes = 0 } = proxy.hits[id] ?? {};
-    undo.caveats.probeHits = probes;
-    return all;
+  const readHits = async (): Promise<number> => {
+    await Promise.all(all.map((one) => one.update()));
+    const sumOf = (field: "all" | "probes"): number => all.reduce((sum, { hits }) => sum + (hits[id]?.[field] ?? 0), 0);
+    undo.caveats.probeHits = sumOf("probes");
+    return sumOf("all");
   };
-  undo.count(() => proxy.update().then(readHits));
+  undo.count(readHits);
   undo.add(async () => {
-    proxy.faults.delete(id);
-    if (proxy.faults.size === 0 && proxies.get(key) === proxy) proxies.delete(key);
-    await proxy.update();
-    undo.finalHits = readHits();
+    for (const { faults } of all) faults.delete(id);
+    proxy.isDraining ||= proxy.faults.size === 0;
+    undo.finalHits = await readHits();
   });
+  proxy.faults.set(id, fault);
   const failure = await proxy.update();
   if (failure !== undefined) throw new Error(failure);
+  // I3. One that exits meanwhile has no connections.
+  for (const { faults } of earlier) faults.set(id, fault);
+  await Promise.all(earlier.map((one) => one.update()));
 }
 
 export const dnsFault: PodInjector<"dns-fault"> = { start };
