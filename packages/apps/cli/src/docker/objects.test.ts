@@ -31,6 +31,9 @@ it("describes the network with IPv4 first", () => {
   );
 });
 
+it("prints a subnet as the struct that it is in Docker", () =>
+  expect(formatObjects([describeNetwork("kind", 0, [])], "{{index .IPAM.Config 0}}")).toBe("{10.200.0.0/16  10.200.0.1 map[]}\n"));
+
 it("prints rows and aligns them", () => {
   const render = compileFormat('{{.Label "io.x-k8s.kind.cluster"}}\t{{.Status}}\t{{.Ports}}', 1);
   const rows = [running, { ...running, status: "exited" as const }].map((state) => render(nodeRow(node, state, "kind", false, 120_000)));

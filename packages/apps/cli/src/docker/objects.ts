@@ -150,8 +150,8 @@ export function describeNetwork(name: string, createdAtMs: number, endpoints: re
       Driver: "default",
       Options: {},
       Config: [
-        { Subnet: `${gateway.replace(/\d+$/, "0")}/${prefixLength}`, Gateway: gateway },
-        { Subnet: `${prefixIPv6}/${prefixLengthIPv6}`, Gateway: ipv6Of(gateway) },
+        subnetObject(`${gateway.replace(/\d+$/, "0")}/${prefixLength}`, gateway),
+        subnetObject(`${prefixIPv6}/${prefixLengthIPv6}`, ipv6Of(gateway)),
       ],
     },
     Internal: false,
@@ -161,6 +161,11 @@ export function describeNetwork(name: string, createdAtMs: number, endpoints: re
     Options: { "com.docker.network.bridge.enable_ip_masquerade": "true", "com.docker.network.driver.mtu": "1500" },
     Labels: {},
   };
+}
+
+/** Scripts cut the subnet out of the text of this struct. */
+function subnetObject(Subnet: string, Gateway: string): object {
+  return Object.defineProperty({ Subnet, Gateway }, Symbol.toPrimitive, { value: () => `{${Subnet}  ${Gateway} map[]}` });
 }
 
 function describeDuration(ms: number): string {

@@ -23,8 +23,9 @@ export function formatJSON(value: unknown, indent = ""): string {
   return (JSON.stringify(value) ?? "").replace(/[<>&\u2028\u2029]/g, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }
 
-/** The %v format: `[a b]` and `map[app:web]`. */
+/** The %v format: `[a b]` and `map[app:web]`. An object that stands for a struct converts itself. */
 export function formatValue(value: unknown): string {
+  if (value instanceof Object && Symbol.toPrimitive in value) return String(value);
   if (Array.isArray(value)) return `[${value.map(formatValue).join(" ")}]`;
   if (isJSONObject(value))
     return `map[${sortedEntries(value)
