@@ -181,6 +181,20 @@ describeLab("two kind clusters", () => {
     expect(await fromPod(west.service)).toBe("failed\n");
     await reader.type("lenj --name kind-east heal");
     await untilFromPod(west.service);
+    await reader.type("lenj kind delete cluster --name west");
+  }, 300_000);
+
+  it("reach a cluster with three control plane nodes through its load balancer, also without the first", async () => {
+    const nodes = Array(3).fill({ role: "control-plane" });
+    writeFileSync(`${reader.folder}/west.json`, JSON.stringify({ kind: "Cluster", apiVersion: "kind.x-k8s.io/v1alpha4", nodes }));
+    await reader.type("lenj kind create cluster --name west --config west.json");
+    const kubeconfig = await reader.type("lenj kind get kubeconfig --name west --internal");
+    const [server, ca] = ["server", "certificate-authority-data"].map((key) => new RegExp(`${key}: "?([^"\\s]+)`).exec(kubeconfig)?.[1]);
+    expect(server).toBe("https://west-external-load-balancer:6443");
+    await reader.type("lenj --name kind-west power-off west-control-plane");
+    const get = `node -e "https.get('${server}/readyz', { ca: atob('${ca}'), timeout: 2000 }, (body) => body.pipe(process.stdout)).on('timeout', process.exit)"`;
+    for (const place of ["kubectl --context kind-east exec web --", "lenj --name kind-west shell west-control-plane2"])
+      await eventually(place, async () => (await failure(`${place} ${get}`)) === "ok", 60_000);
     await reader.type(commandWith("delete clusters"));
   }, 300_000);
 });

@@ -119,14 +119,15 @@ export function apiserverProcess(ordinal: number, config: LabConfig, paths: LabP
   };
 }
 
-export function balancerProcess(apiservers: number, paths: LabPaths): ProcessSpec {
+export function balancerProcess({ apiservers = 1, kind }: LabConfig, paths: LabPaths): ProcessSpec {
   return {
     name: "balancer-1",
     kind: "balancer",
     host: "balancer-1",
     health: "",
     args: [
-      `--listen-address=${balancerAddress}`,
+      // In a kind cluster, its host also has a public address.
+      `--listen-address=${kind === undefined ? balancerAddress : "0.0.0.0"}`,
       `--ports=${apiserverPorts.rest},${apiserverPorts.grpc}`,
       `--servers=${ordinals(apiservers).map(apiserverAddress).join(",")}`,
       `--ca-file=${paths.pki}/ca.crt`,

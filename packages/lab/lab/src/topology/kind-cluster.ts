@@ -20,8 +20,12 @@ export function kindNodeName(ordinal: number, { name, controlPlanes }: KindClust
   return `${name}-${role}${count === 1 ? "" : count}`;
 }
 
+/** Whether the cluster has a load balancer for the API servers of several control plane nodes. */
+export const hasExternalBalancer = ({ kind, apiservers = 1 }: LabConfig): boolean => (kind?.controlPlanes ?? 1) > 1 && apiservers > 1;
+
 /** The name under which pods of all kind clusters on this host reach the API server of one. */
-export const internalNameOf = (name: string): string => `${name}-control-plane`;
+export const internalNameOf = (config: LabConfig): string =>
+  `${config.kind?.name}-${hasExternalBalancer(config) ? "external-load-balancer" : "control-plane"}`;
 
 export const clusterDomainOf = ({ kind, member }: Pick<LabConfig, "kind" | "member">): string =>
   (kind ?? member?.link)?.dnsDomain ?? addressPlan.clusterDomain;

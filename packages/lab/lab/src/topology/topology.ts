@@ -60,7 +60,7 @@ export function planTopology(config: LabConfig, paths: LabPaths): Topology {
   const processes = [
     ...ordinals(config.storeReplicas).map((n) => storeProcess(n, config, paths)),
     ...ordinals(apiservers).map((n) => apiserverProcess(n, config, paths)),
-    ...(apiservers === 1 ? [] : [balancerProcess(apiservers, paths)]),
+    ...(apiservers === 1 ? [] : [balancerProcess(config, paths)]),
     controllerManagerProcess(config, paths),
     schedulerProcess(paths),
     ...ordinals(dnsReplicas).map((n) => dnsProcess(n, config, paths)),

@@ -31,7 +31,7 @@ export function formatClusterKubeconfig(name: string, lab: Lab, isInternal: bool
   const { name: original, endpoint = `127.0.0.1:${lab.config.ports.apiserver}` } = lab.config.kind ?? {};
   if (isInternal && original !== name)
     throw new Error(`cluster "${name}" has no internal address: it is a fork of "${original}", whose node names and certificates it keeps`);
-  const server = `https://${isInternal ? `${internalNameOf(name)}:${apiserverPorts.rest}` : endpoint}`;
+  const server = `https://${isInternal ? `${internalNameOf(lab.config)}:${apiserverPorts.rest}` : endpoint}`;
   return mergeKubeconfig("", readOwn(lab), contextOf(name), true, { [authorityKey]: authorityOf(lab), server });
 }
 

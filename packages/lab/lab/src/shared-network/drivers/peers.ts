@@ -16,8 +16,9 @@ import type { Link } from "../../backends/supervision/partitions.js";
 import { run } from "../../host/drivers/run.js";
 import { readKindNetwork, watchKindNetwork } from "../../state/drivers/kind-network.js";
 import { readLab } from "../../state/drivers/lab-state.js";
-import { addressIPv6Of, addressPlan } from "../../topology/addresses.js";
+import { addressIPv6Of, addressPlan, balancerAddress } from "../../topology/addresses.js";
 import { hostsFileOf } from "../../topology/config.js";
+import { hasExternalBalancer, internalNameOf } from "../../topology/kind-cluster.js";
 import { nodesOf } from "../../topology/nodes.js";
 import type { Host, PodRoutes } from "../../topology/spec.js";
 import {
@@ -213,7 +214,10 @@ export class NetworkPeers {
     const file = hostsFileOf(this.supervisor.paths);
     const containers = attempt(readKindNetwork)?.containers ?? [];
     const named = containers.map(({ name, aliases, address }) => ({ name: [name, ...aliases].join(" "), address }));
-    const lines = [...named, ...clusters.flatMap(nodesOf)].map(({ name, address }) => `${address} ${name}\n`);
+    const balancers = clusters
+      .filter(hasExternalBalancer)
+      .map((one) => ({ name: internalNameOf(one), address: publicAddressOf(balancerAddress, one) }));
+    const lines = [...named, ...balancers, ...clusters.flatMap(nodesOf)].map(({ name, address }) => `${address} ${name}\n`);
     // biome-ignore lint/plugin: the file ends with the supervisor
     writeFileSync(`${file}.tmp`, lines.join(""));
     // biome-ignore lint/plugin: the same

@@ -28,6 +28,7 @@ import {
 import { runsUpstream } from "../../topology/component-settings.js";
 import type { LabConfig, LabPaths } from "../../topology/config.js";
 import { ingressAccount } from "../../topology/ingress-objects.js";
+import { hasExternalBalancer, internalNameOf } from "../../topology/kind-cluster.js";
 import { controlPlaneNodesOf, nodesOf } from "../../topology/nodes.js";
 import { rangesOf } from "../../topology/ranges.js";
 import { withOwnContext } from "../user-kubeconfig.js";
@@ -106,6 +107,7 @@ function leaves(config: LabConfig): Leaf[] {
         `kubernetes.default.svc.${addressPlan.clusterDomain}`,
         "apiserver-1",
         ...kindNames.filter((name) => isIP(name) === 0),
+        ...(hasExternalBalancer(config) ? [internalNameOf(config)] : []),
       ],
       // The addresses of all that serve, and the one under which they are found.
       ipAddresses: [
@@ -154,6 +156,7 @@ export async function ensureCredentials(config: LabConfig, paths: LabPaths, nowM
         (certificate) =>
           Date.parse(certificate.validTo) >= nowMs + renewalDays * 86_400_000 &&
           (leaf.ipAddresses ?? []).every((address) => certificate.checkIP(address) !== undefined) &&
+          (leaf.dnsNames ?? []).every((name) => certificate.subjectAltName?.includes(`DNS:${name}`)) &&
           certificate.verify(publicKeyOf(authority)),
       );
     }),
