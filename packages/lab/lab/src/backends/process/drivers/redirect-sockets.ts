@@ -4,7 +4,7 @@
 // R2. All other connections are left alone, such as one to a webhook on 127.0.0.1.
 // R3. A server for a lab address, or for all addresses, listens only on 127.0.0.1.
 
-import { type AddressInfo, isIPv4, Server, Socket, type TcpSocketConnectOpts } from "node:net";
+import { type AddressInfo, isIPv4, type ListenOptions, Server, Socket, type TcpSocketConnectOpts } from "node:net";
 import { isInRange, labRanges } from "@lenj/base";
 import { widePodRange } from "../../../topology/ranges.js";
 
@@ -43,11 +43,11 @@ export function redirectConnections(route: (endpoint: Endpoint) => Promise<Route
   };
 }
 
-/** Covers `listen(port, host, ...)`, the form that components use. `announce` gets no `localPort` when the server stops listening. */
+/** `announce` gets no `localPort` when the server stops listening. */
 export function redirectListeners(announce: (endpoint: Endpoint, localPort?: number) => void): void {
   const listen = Reflect.get(Server.prototype, "listen") as (this: Server, ...args: unknown[]) => Server;
   Server.prototype.listen = function (this: Server, ...args: unknown[]): Server {
-    const [port, address, ...rest] = args;
+    const { port, host: address } = (typeof args[0] === "object" ? args[0] : { port: args[0], host: args[1] }) as ListenOptions;
     if (address !== anyAddress && !isLabAddress(address)) return listen.apply(this, args);
     const endpoint = { address, port: Number(port) };
     this.prependOnceListener("listening", () => {
@@ -59,6 +59,7 @@ export function redirectListeners(announce: (endpoint: Endpoint, localPort?: num
         return close(callback);
       };
     });
-    return listen.call(this, 0, loopback, ...rest);
+    const onListening = args.find((arg) => typeof arg === "function");
+    return listen.call(this, { port: 0, host: loopback }, onListening);
   };
 }
