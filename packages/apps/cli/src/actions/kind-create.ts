@@ -52,13 +52,14 @@ export async function createCluster(options: CreateOptions, up: Command, log: Lo
   const cluster = await readCluster(options, release ?? own.kubernetesVersion ?? kubernetesRelease);
   if (process.platform !== "linux") throw new Error("`lenj kind` needs Linux or WSL2. On this host, use `lenj up --config FILE`.");
   const { name } = cluster.flags.kind;
-  // Another command that creates this cluster has its ports before it has its files.
-  await withClusterLock(name, async () => {
+  const check = async (): Promise<void> => {
     checkNameIsFree(name, stateOfKindCluster(name));
     const refused = [...cluster.refused, ...(await findUnusablePorts(cluster.listeners))];
     if (refused.length > 0) throw new Error(`${prefixOf(options.config)}${describeRefused(refused, "use kind itself for this cluster")}`);
-    await startCluster(cluster, options, own, log);
-  });
+  };
+  if (cluster.refused.length > 0) return await check();
+  // Another command that creates this cluster has its ports before it has its files.
+  await withClusterLock(name, () => check().then(() => startCluster(cluster, options, own, log)));
 }
 
 async function startCluster({ flags }: ConvertedCluster, options: CreateOptions, allOwn: UpFlags, log: Log): Promise<void> {
