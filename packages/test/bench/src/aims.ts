@@ -20,6 +20,12 @@ interface Aim {
 }
 
 const aims: readonly Aim[] = [
+  { row: /^(start a lab|the first application is available)$/, of: "ratio", atMost: 0.25 },
+  { row: /^(\d+ pods are available|their rollout)$/, of: "ratio", atMost: 0.167 },
+  { row: /^delete the namespace$/, of: "ratio", atMost: 0.1 },
+  { row: /^20 calls of kubectl exec: beyond/, of: "ratio", atMost: 0.333 },
+  { row: /^(install |remove the |kubectl (logs|cp) |port-forward |load an image |the suite)[^:]*$/, of: "ratio", atMost: 0.333 },
+  { row: /^15 s of an idle lab: CPU time$/, of: "ratio", atMost: 0.5 },
   { row: /^Go client: put, 1 client(, cold)?$/, of: "ratio", atLeast: 1.1 },
   { row: /^Go client: put, 64 clients(, cold)?$/, of: "ratio", atLeast: 1.5 },
   { row: /^Go client: put, 1,000 clients(, cold)?$/, of: "ratio", atLeast: 2 },

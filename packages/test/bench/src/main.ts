@@ -1,5 +1,12 @@
 #!/usr/bin/env node
+import { existsSync } from "node:fs";
+import { boolFlag, intFlag, stringFlag } from "@lenj/component-base";
+import { describeAims } from "./aims.js";
+import { benchAPI } from "./api/table.js";
+import { benchCluster } from "./cluster/table.js";
+import { benchImages } from "./images/table.js";
 // Benchmarks as ratios against upstream in the same run. Prints tables; judges nothing.
+//   jobs    whole jobs of users, on a default lab and on a lab of upstream's components
 //   store   three members of our store and of etcd
 //   slow    the same with slow disks and a slow network
 //   api     our api-server and kube-apiserver
@@ -11,12 +18,7 @@
 //   cluster our scheduler and controller-manager, and upstream's
 //   scale   keys, watchers, objects, nodes and Services at ten and a hundred times a usual size
 // Without a name: all of them, and what came out beside what is aimed at.
-import { existsSync } from "node:fs";
-import { boolFlag, intFlag, stringFlag } from "@lenj/component-base";
-import { describeAims } from "./aims.js";
-import { benchAPI } from "./api/table.js";
-import { benchCluster } from "./cluster/table.js";
-import { benchImages } from "./images/table.js";
+import { benchJobs } from "./jobs/table.js";
 import { benchLab } from "./lab/table.js";
 import { benchLarge } from "./large/table.js";
 import { benchNetwork } from "./network/table.js";
@@ -30,6 +32,7 @@ import { benchStore } from "./store/table.js";
 process.env["LENJ_EGRESS"] = "off";
 
 const parts: Readonly<Record<string, (argv: readonly string[]) => Promise<void>>> = {
+  jobs: benchJobs,
   store: benchStore,
   slow: benchSlow,
   lab: benchLab,
@@ -44,6 +47,7 @@ const parts: Readonly<Record<string, (argv: readonly string[]) => Promise<void>>
 
 /** The parts of `--quick`, with their flags. */
 const quickParts: Readonly<Record<string, readonly string[]>> = {
+  jobs: ["--only=workloads", "--rounds=1"],
   store: ["--quick"],
   lab: ["--only=install,lab"],
   api: ["--quick"],
@@ -58,7 +62,7 @@ const flags = {
   etcd: etcdFlag,
   rounds: intFlag("Number of measurements of each row; 0 uses each benchmark's default", 0),
   upstream: stringFlag(
-    "Directory with kube-apiserver, kube-scheduler, kube-controller-manager, kube-proxy and coredns; without it only Lenj is measured",
+    "Directory with kube-apiserver, kube-scheduler, kube-controller-manager, kubelet, kube-proxy and coredns; without it only Lenj is measured",
   ),
 } as const;
 
@@ -67,6 +71,7 @@ async function benchAll(argv: readonly string[]): Promise<void> {
   const values = readFlags("", flags, argv);
   const { etcd, upstream, rounds } = values;
   const options: Readonly<Record<string, readonly string[]>> = {
+    jobs: upstream === "" ? [] : [`--upstream=${upstream}`],
     store: [`--etcd=${etcd}`],
     scale: [`--etcd=${etcd}`],
     slow: [`--etcd=${etcd}`],

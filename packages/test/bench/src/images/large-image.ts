@@ -18,6 +18,7 @@ const layersMin = 8;
 const blockBytes = 4_096;
 const filesPerDirectory = 10;
 const oci = "application/vnd.oci.image";
+export const manifestType = `${oci}.manifest.v1+json`;
 
 /** About 40 kB on average and 3 kB in the median. */
 const sizeOf = (file: number): number => (file % 200 === 199 ? 5e6 : file % 10 === 9 ? 120_000 : 200 + ((file * 7_919) % 5_500));
@@ -66,13 +67,22 @@ async function compress(entries: readonly TestFile[]): Promise<Layer> {
 /** Uploads what the registry lacks. Resolves with the image's name. */
 export async function pushImage(registry: string, tag: string, layers: readonly Layer[]): Promise<string> {
   const base = `http://${registry}/v2/large`;
-  const send = async (method: string, path: string, type: string, body: Buffer | string): Promise<void> => {
+  const send = async (method: string, path: string, type: string, body: Buffer): Promise<void> => {
     const response = await fetch(`${base}/${path}`, { method, body, headers: { "content-type": type } });
     if (response.status !== 201) throw new Error(`${method} ${base}/${path} failed with ${response.status}: ${await response.text()}`);
   };
-  const upload = async (blob: Buffer, digest: string, mediaType: string): Promise<object> => {
+  const manifest = await storeImage(layers, async (blob, digest) => {
     const { ok } = await fetch(`${base}/blobs/${digest}`, { method: "HEAD" });
     if (!ok) await send("POST", `blobs/uploads/?digest=${digest}`, "application/octet-stream", blob);
+  });
+  await send("PUT", `manifests/${tag}`, manifestType, manifest);
+  return `${registry}/large:${tag}`;
+}
+
+/** Stores the configuration and the layers, and resolves with the manifest. */
+export async function storeImage(layers: readonly Layer[], store: (blob: Buffer, digest: string) => Promise<void>): Promise<Buffer> {
+  const describe = async (blob: Buffer, digest: string, mediaType: string): Promise<object> => {
+    await store(blob, digest);
     return { mediaType, digest, size: blob.length };
   };
   const config = imageConfigOf(
@@ -81,11 +91,10 @@ export async function pushImage(registry: string, tag: string, layers: readonly 
   );
   const manifest = {
     schemaVersion: 2,
-    mediaType: `${oci}.manifest.v1+json`,
-    config: await upload(config, digestOf(config), `${oci}.config.v1+json`),
+    mediaType: manifestType,
+    config: await describe(config, digestOf(config), `${oci}.config.v1+json`),
     layers: [] as object[],
   };
-  for (const { blob, digest } of layers) manifest.layers.push(await upload(blob, digest, `${oci}.layer.v1.tar+gzip`));
-  await send("PUT", `manifests/${tag}`, manifest.mediaType, JSON.stringify(manifest));
-  return `${registry}/large:${tag}`;
+  for (const { blob, digest } of layers) manifest.layers.push(await describe(blob, digest, `${oci}.layer.v1.tar+gzip`));
+  return Buffer.from(JSON.stringify(manifest));
 }
