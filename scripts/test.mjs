@@ -39,7 +39,7 @@ const workers = Math.min(2 * availableParallelism() + 1, 9);
 /** The CPU time of what .ci/run does in the first shard, besides tests. */
 const firstShardSeconds = 300;
 /** The time of the files that are not slow. */
-const shortFilesSeconds = 360;
+const shortFilesSeconds = 450;
 /** Two files run at once, but a host may be slower than the one that recorded their times. */
 const recordedSecondsPerSecond = 1.4;
 const say = (text) => process.stdout.write(`[test] ${text}\n`);
