@@ -13,8 +13,8 @@ describe("LogFormatter", () => {
     [[""], ""],
   ])("writes %j", (chunks, expected) => {
     const formatter = new LogFormatter("stdout");
-    const lines = chunks.flatMap((chunk) => formatter.push(bytes(chunk), "T"));
-    expect(text([...lines, ...formatter.flush("T")])).toBe(expected);
+    const lines = chunks.map((chunk) => formatter.push(bytes(chunk), "T"));
+    expect(text([...lines, formatter.flush("T")])).toBe(expected);
   });
 
   it.each([
@@ -23,9 +23,15 @@ describe("LogFormatter", () => {
     [2 * lineBytesMax, ["P", "F"]],
     [2 * lineBytesMax + 5, ["P", "P", "F"]],
   ])("cuts a line of %i bytes", (size, tags) => {
-    const lines = new LogFormatter("stderr").push(bytes(`${"x".repeat(size)}\n`), "T");
-    expect(lines.map((line) => new TextDecoder().decode(line).split(" ")[2])).toEqual(tags);
+    const lines = String(new LogFormatter("stderr").push(bytes(`${"x".repeat(size)}\n`), "T")).split(/(?<=\n)/);
+    expect(lines.map((line) => line.split(" ")[2])).toEqual(tags);
     expect(lines.reduce((sum, line) => sum + line.length - bytes("T stderr F \n").length, 0)).toBe(size);
+  });
+
+  it("keeps every byte, also of a character that two chunks share", () => {
+    const formatter = new LogFormatter("stdout");
+    expect(formatter.push(Uint8Array.of(0xff, 0, 0xc3), "T")).toHaveLength(0);
+    expect([...formatter.push(Uint8Array.of(0xa4, 0x0a), "T")]).toEqual([...bytes("T stdout F "), 0xff, 0, 0xc3, 0xa4, 0x0a]);
   });
 
   it("keeps what its caller reuses", () => {
@@ -33,7 +39,7 @@ describe("LogFormatter", () => {
     const chunk = bytes("held");
     formatter.push(chunk, "T");
     chunk.fill(0);
-    expect(text(formatter.push(bytes("\n"), "T"))).toBe("T stdout F held\n");
+    expect(String(formatter.push(bytes("\n"), "T"))).toBe("T stdout F held\n");
   });
 });
 

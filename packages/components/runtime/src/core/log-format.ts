@@ -11,76 +11,52 @@ export type LogStream = "stdout" | "stderr";
 /** Longest text in one log line. Upstream: containerd max_container_log_line_size. */
 export const lineBytesMax = 16 * 1024;
 
-const newline = 0x0a;
-const carriageReturn = 0x0d;
+/** One character for each byte. Strings are much cheaper to cut and join than buffers. */
+const textOf = (bytes: Uint8Array): string => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("latin1");
+const bytesOf = (text: string): Buffer => Buffer.from(text, "latin1");
 
 /** Turns one stream's chunks into log lines. */
 export class LogFormatter {
-  #held: Uint8Array[] = [];
-  #heldBytes = 0;
+  #held: string;
 
   /** `held`: text that an earlier formatter held. */
   constructor(
     readonly stream: LogStream,
     held: Uint8Array = new Uint8Array(0),
   ) {
-    this.#hold(held);
+    this.#held = textOf(held);
   }
 
   /** Text that waits for its newline. */
   get held(): Uint8Array {
-    return Buffer.concat(this.#held);
+    return bytesOf(this.#held);
   }
 
   /** Complete log lines for `chunk`; `timestamp` is formatTimestamp's text for its arrival. */
-  push(chunk: Uint8Array, timestamp: string): Uint8Array[] {
-    const lines: Uint8Array[] = [];
-    let start = 0;
-    while (start < chunk.length) {
-      const room = lineBytesMax - this.#heldBytes;
-      const end = chunk.indexOf(newline, start);
-      if (end >= 0 && end - start <= room) {
-        this.#hold(chunk.subarray(start, end));
-        lines.push(this.#take(timestamp, "F"));
-        start = end + 1;
-      } else if (chunk.length - start > room) {
-        this.#hold(chunk.subarray(start, start + room));
-        lines.push(this.#take(timestamp, "P"));
-        start += room;
-      } else {
-        // A copy: the caller may reuse its buffer.
-        this.#hold(chunk.slice(start));
-        start = chunk.length;
-      }
+  push(chunk: Uint8Array, timestamp: string): Buffer {
+    const [full, partial] = [`${timestamp} ${this.stream} F `, `${timestamp} ${this.stream} P `];
+    const lines: string[] = [];
+    const withoutLongStart = (text: string): string => {
+      let start = 0;
+      for (; text.length - start > lineBytesMax; start += lineBytesMax)
+        lines.push(`${partial}${text.slice(start, start + lineBytesMax)}\n`);
+      return text.slice(start);
+    };
+    const texts = (this.#held + textOf(chunk)).split("\n");
+    const unfinished = texts.pop() ?? "";
+    for (const text of texts) {
+      const rest = withoutLongStart(text);
+      lines.push(`${full}${rest.endsWith("\r") ? rest.slice(0, -1) : rest}\n`);
     }
-    return lines;
+    this.#held = withoutLongStart(unfinished);
+    return bytesOf(lines.join(""));
   }
 
   /** What is left at the stream's end. */
-  flush(timestamp: string): Uint8Array[] {
-    return this.#heldBytes === 0 ? [] : [this.#take(timestamp, "P")];
-  }
-
-  #hold(bytes: Uint8Array): void {
-    if (bytes.length === 0) return;
-    this.#held.push(bytes);
-    this.#heldBytes += bytes.length;
-  }
-
-  #take(timestamp: string, tag: "P" | "F"): Uint8Array {
-    const head = new TextEncoder().encode(`${timestamp} ${this.stream} ${tag} `);
-    const dropped = tag === "F" && this.#held.at(-1)?.at(-1) === carriageReturn ? 1 : 0;
-    const line = new Uint8Array(head.length + this.#heldBytes + 1 - dropped);
-    line.set(head);
-    let offset = head.length;
-    for (const part of this.#held) {
-      line.set(part, offset);
-      offset += part.length;
-    }
-    line[offset - dropped] = newline;
-    this.#held = [];
-    this.#heldBytes = 0;
-    return line;
+  flush(timestamp: string): Buffer {
+    const held = this.#held;
+    this.#held = "";
+    return bytesOf(held === "" ? "" : `${timestamp} ${this.stream} P ${held}\n`);
   }
 }
 

@@ -9,9 +9,10 @@ import { type FileHandle, open } from "node:fs/promises";
 import { parseTime } from "../../pods/core/parse-time.js";
 import { componentLineParser, type LogOptions, parseLogLine } from "../core/log-line.js";
 import { LogSuccessors } from "./log-successors.js";
-import { splitLines } from "./split-lines.js";
 
 const chunkBytes = 64 * 1024;
+/** One character for each byte. Strings are much cheaper to cut and join than buffers. */
+const encoding = "latin1";
 const newline = 10;
 
 export interface LogSource {
@@ -31,17 +32,18 @@ export async function* readLog(source: LogSource, options: LogOptions, signal: A
   try {
     const size = Math.min((await file.stat()).size, part?.end ?? Number.POSITIVE_INFINITY);
     let position = Math.max(part?.start ?? 0, options.tailLines === undefined ? 0 : await findTail(file, size, options.tailLines));
-    let rest: Buffer = Buffer.alloc(0);
+    const buffer = Buffer.allocUnsafe(chunkBytes);
+    let rest = "";
     while (!signal.aborted && !select.isDone) {
       // Asked before reading: what it wrote before it ended is then in the file.
       const isRunning = source.isRunning();
       const end = options.follow ? (source.part?.()?.end ?? Number.POSITIVE_INFINITY) : size;
       const length = Math.max(0, Math.min(chunkBytes, end - position));
-      const { bytesRead, buffer } = await file.read(Buffer.allocUnsafe(length), 0, length, position);
+      const { bytesRead } = await file.read(buffer, 0, length, position);
       position += bytesRead;
       if (bytesRead > 0) {
-        const { lines, tail } = splitLines(Buffer.concat([rest, buffer.subarray(0, bytesRead)]));
-        rest = tail;
+        const lines = (rest + buffer.toString(encoding, 0, bytesRead)).split("\n");
+        rest = lines.pop() ?? "";
         const text = select.take(lines);
         if (text.length > 0) yield text;
         continue;
@@ -49,7 +51,7 @@ export async function* readLog(source: LogSource, options: LogOptions, signal: A
       if (successors === undefined) break;
       if (next !== undefined) {
         await file.close();
-        [file, position, rest, next] = [next, 0, Buffer.alloc(0), undefined];
+        [file, position, rest, next] = [next, 0, "", undefined];
         continue;
       }
       next = await successors.take();
@@ -84,20 +86,20 @@ class LineSelection {
     return this.#leftBytes <= 0;
   }
 
-  take(lines: readonly Buffer[]): Buffer {
+  take(lines: readonly string[]): Buffer {
     const { sinceMs, stream, timestamps } = this.options;
-    const pieces: Uint8Array[] = [];
+    const pieces: string[] = [];
     for (const line of lines) {
       const parsed = this.parse(line);
       if (parsed === undefined) continue;
       if (stream !== "All" && parsed.stream !== stream.toLowerCase()) continue;
       if (sinceMs !== undefined && (parseTime(parsed.time) ?? sinceMs) < sinceMs) continue;
-      if (timestamps && this.#isNewLine) pieces.push(Buffer.from(`${withNineDigits(parsed.time)} `));
+      if (timestamps && this.#isNewLine) pieces.push(`${withNineDigits(parsed.time)} `);
       pieces.push(parsed.text);
-      if (!parsed.partial) pieces.push(Buffer.from("\n"));
+      if (!parsed.partial) pieces.push("\n");
       this.#isNewLine = !parsed.partial;
     }
-    const text = Buffer.concat(pieces);
+    const text = Buffer.from(pieces.join(""), encoding);
     const kept = text.length > this.#leftBytes ? text.subarray(0, this.#leftBytes) : text;
     this.#leftBytes -= kept.length;
     return kept;

@@ -140,7 +140,7 @@ export class ContainerOutput {
     const formatter = new LogFormatter(stream, heldBefore);
     const lines = bytes.length === 0 ? formatter.flush(timestamp) : formatter.push(bytes, timestamp);
     try {
-      this.#log?.completeAppend(Buffer.concat(lines), start);
+      this.#log?.completeAppend(lines, start);
     } catch (error) {
       this.#onLogError(error);
     }
@@ -169,10 +169,10 @@ export class ContainerOutput {
     if (chunk.length > 0) for (const listener of this.#listeners) listener(stream, chunk);
   }
 
-  #append(lines: readonly Uint8Array[]): void {
+  #append(lines: Buffer): void {
     if (this.#log === undefined || lines.length === 0) return;
     try {
-      this.#log.append(Buffer.concat(lines));
+      this.#log.append(lines);
     } catch (error) {
       this.#onLogError(error);
     }

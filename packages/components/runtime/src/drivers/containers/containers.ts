@@ -206,7 +206,7 @@ export class Containers {
     if (refused === undefined) this.#save(containerStartFailed(record, now, message));
     else {
       const lines = new LogFormatter(record.config.tty ? "stdout" : "stderr").push(refused.output, formatTimestamp(now));
-      attempt(() => log?.append(Buffer.concat(lines)));
+      attempt(() => log?.append(lines));
       const started = containerStarted(record, { startedAt: now, pid: 0, shimPID: 0 });
       this.#save(containerExited(started, { finishedAt: now, exitCode: refused.exitCode, oomKilled: false }));
     }
