@@ -61,9 +61,7 @@ export function whyService(service: corev1.Service, view: ClusterView): Cause {
     causes: [
       ...portCauses(service, pods),
       ...policyCauses(service, pods, view),
-      ...(isPending
-        ? [{ code: "waiting" as const, text: "its load balancer has no address: the Service's Events say which one is responsible" }]
-        : []),
+      ...(isPending ? [{ code: "waiting" as const, text: "its load balancer has no address" }] : []),
       ...(isUnlisted
         ? [{ code: "unreconciled" as const, text: "no EndpointSlice lists them as ready: the controller-manager has not written that yet" }]
         : []),
