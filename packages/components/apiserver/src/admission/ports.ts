@@ -37,6 +37,8 @@ export interface AdmissionAttributes {
   /** DeleteOptions, CreateOptions, ... in JSON form, as far as given. */
   readonly options: Readonly<Record<string, unknown>>;
   readonly signal: AbortSignal;
+  /** Of the same request. A plugin that asks another server waits for them, because that server may read the cluster. */
+  readonly earlierWrites?: Promise<unknown> | undefined;
   /** Sent to the client as a Warning header. */
   addWarning(text: string): void;
   /** Goes into the request's audit event. `key` as upstream writes it: `mutation.webhook.admission.k8s.io/round_0_index_0`. */

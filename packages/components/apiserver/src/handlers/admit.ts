@@ -97,6 +97,7 @@ function attributesOf(call: Call, subject: WriteSubject, sentName = call.name): 
     user: call.user,
     options: subject.options ?? {},
     signal: call.signal,
+    earlierWrites: call.earlierWrites,
     addWarning: (text) => call.warnings.add(text),
     addAuditAnnotation: (...annotation) => call.audit.annotate(...annotation),
   };

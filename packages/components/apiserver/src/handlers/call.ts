@@ -27,6 +27,8 @@ export interface Call {
   readonly warnings: Warnings;
   readonly audit: AuditNotes;
   readonly intercepted?: InterceptedRequest | undefined;
+  /** Writes of the same request that may still be on their way to the store. */
+  readonly earlierWrites?: Promise<unknown>;
   /** Whether the user may do something else to the same object, too. Throws StatusError Forbidden. Absent for the server's own writes. */
   authorize?(verb: Verb): Promise<void>;
 }

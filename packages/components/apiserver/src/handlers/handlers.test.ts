@@ -165,6 +165,12 @@ describe("deleteObject()", () => {
     expect((await refusal(() => getObject(test.handlerContext, test.call("configmaps", { name: "b" })))).reason).toBe("NotFound");
   });
 
+  it("deletes a large collection", async () => {
+    for (let at = 0; at < 150; at++) await create(`a${at}`);
+    await deleteCollection(test.handlerContext, test.call("configmaps"), emptyListOptions, {});
+    expect((await list({})).names).toEqual([]);
+  });
+
   it("deletes what a selector finds", async () => {
     await create("a", { metadata: { labels: { app: "x" } } });
     await create("b");

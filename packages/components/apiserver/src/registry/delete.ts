@@ -16,6 +16,8 @@ import type { Change, ChangeResult } from "../resources/object-store.js";
 import { storeOf } from "../resources/served-resources.js";
 import { checkKeyName, newStoragePreconditionFailed, preconditionText } from "./preconditions.js";
 
+const overlappingDeletionsMax = 64;
+
 export interface Deletion {
   readonly options: DeleteOptions;
   /** Runs before each write, with the options as the kind completed them. Absent where the client asked for no DELETE. */
@@ -85,10 +87,25 @@ async function removeMarked(call: Call, { options, admit }: Deletion, marked: Ca
   return result?.change === "removed" ? result : { state: marked, change: "kept" };
 }
 
-/** In order, up to the first failure. Objects that are gone meanwhile are no failure. */
+/**
+ * In order, up to the first refusal. Objects that are gone meanwhile are no failure.
+ * A deletion begins once the previous one is admitted, so that many share a write to the store's log.
+ */
 export async function deleteEach(context: RegistryContext, call: Call, states: readonly CachedObject[], deletion: Deletion): Promise<void> {
-  for (const { namespace, name } of states) {
-    call.signal.throwIfAborted();
-    await deleteStored(context, { ...call, namespace, name }, deletion).catch(ignoring(hasReason("NotFound")));
+  let earlierWrites: Promise<unknown> = Promise.resolve();
+  for (const [at, { namespace, name }] of states.entries()) {
+    if (at % overlappingDeletionsMax === 0) await earlierWrites;
+    await new Promise<unknown>((onAdmitted, onFailed) => {
+      call.signal.throwIfAborted();
+      const admit: Deletion["admit"] = async (old, options) => onAdmitted(await deletion.admit?.(old, options));
+      const deleted = deleteStored(context, { ...call, namespace, name, earlierWrites }, { ...deletion, admit });
+      // A failure is reported only when the deletions before it have ended.
+      const ended = Promise.allSettled([earlierWrites, deleted]);
+      earlierWrites = ended.then(([earlier]) =>
+        earlier.status === "rejected" ? Promise.reject(earlier.reason) : deleted.catch(ignoring(hasReason("NotFound"))),
+      );
+      earlierWrites.then(onAdmitted, onFailed);
+    });
   }
+  await earlierWrites;
 }

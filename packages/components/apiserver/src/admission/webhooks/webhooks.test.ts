@@ -84,6 +84,16 @@ describe("validating webhooks", () => {
     expect((await create("a")).document).toHaveProperty("message", expect.stringContaining("illegal base64 data at input byte 0"));
   });
 
+  it("see the earlier deletions of a collection, and end it with a refusal", async () => {
+    const path = "/api/v1/namespaces/default/configmaps";
+    const left = async () => ((await front.request("GET", path)).document as { items: KubernetesObject[] }).items;
+    for (const name of ["a", "b", "c", "d"]) await create(name);
+    await configure("Validating", { a: { does: async () => ({ allowed: (await left()).length > 2 }) } });
+    expect((await front.request("DELETE", path)).document).toMatchObject({ code: 400 });
+    expect((await left()).map(({ metadata }) => metadata?.name)).toEqual(["c", "d"]);
+    expect(asked.filter((call) => call.includes("DELETE")).length).toBeLessThanOrEqual(4);
+  });
+
   it("report the refusal that arrives first", async () => {
     const late: Hook = () => new Promise((resolve) => setImmediate(resolve, { allowed: false }));
     await configure("Validating", { a: { does: late }, b: { does: () => ({ allowed: false, status: { status: "Denied" } }) } });

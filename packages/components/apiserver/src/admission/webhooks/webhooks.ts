@@ -97,6 +97,7 @@ export class Webhooks {
     const { name = "", sideEffects, timeoutSeconds = defaultTimeoutSeconds, clientConfig = {}, admissionReviewVersions } = webhook;
     if (write.dryRun && sideEffects !== "None" && sideEffects !== "NoneOnDryRun")
       throw newBadRequest(`admission webhook ${JSON.stringify(name)} does not support dry run`);
+    await write.earlierWrites;
     const { clock, onWebhookCall } = this.#tools;
     const startMs = clock.monotonicMs();
     const isMutating = this.#resource === "mutatingwebhookconfigurations";
