@@ -1,6 +1,7 @@
 // Starts and stops a lab of the namespaces backend.
 
 import { ensureBuiltInImages } from "@lenj/images/build";
+import { openUserCache } from "@lenj/images/cache";
 import { ImageStore } from "@lenj/images/store";
 import { groupByProcess, planTopology } from "@lenj/lab";
 import {
@@ -59,7 +60,7 @@ async function start(request: StartRequest): Promise<Lab> {
 }
 
 async function complete(lab: Lab, say: Progress): Promise<void> {
-  const built = await ensureBuiltInImages(new ImageStore(`${lab.paths.state}/registry`));
+  const built = await ensureBuiltInImages(new ImageStore(`${lab.paths.state}/registry`), openUserCache());
   if (built.length > 0) say(`built images from this host's binaries: ${built.join(", ")}`);
 }
 

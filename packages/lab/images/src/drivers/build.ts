@@ -2,11 +2,12 @@
 
 import { spawnSync } from "node:child_process";
 import { createHash, type Hash } from "node:crypto";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { lenjPath } from "@lenj/base/installation";
+import { lenjPath, lenjVersion } from "@lenj/base/installation";
 import { encodePause } from "@lenj/syscalls";
 import { architecture as hostArchitecture } from "@lenj/syscalls/spawn";
+import { provideLayer } from "./cached-layer.js";
 import { type Descriptor, type ImageStore, type Manifest, mediaTypes } from "./image-store.js";
 import { LayerArchive } from "./layer-archive.js";
 import { type ProgramFiles, readStoreProgram } from "./store-program.js";
@@ -75,15 +76,21 @@ const programs = [
 ];
 
 /** Builds whatever image the store lacks. Returns the names that it made. */
-export async function ensureBuiltInImages(store: ImageStore): Promise<string[]> {
+export async function ensureBuiltInImages(store: ImageStore, cache?: ImageStore): Promise<string[]> {
   // The images are the host's node binary and what is listed here: another node or list means other images.
   const recipe = createHash("sha256")
     .update([process.execPath, ...programs].join())
     .update(readApplication("web/server.mjs"))
     .update(readApplication("web/wget.mjs"))
     .update(readApplication("web/nslookup.mjs"));
-  let made: Descriptor[] | undefined;
-  const webLayers = (): Descriptor[] => (made ??= [layerOf(store, addBase), layerOf(store, addApplication)]);
+  // A lab that has names and lacks these images may have lost them to damage, which a link to the cache would share.
+  const source = { store, cache: Object.keys(store.names()).length === 0 ? cache : undefined };
+  const makeLayers = async (): Promise<Descriptor[]> => [
+    await provideLayer({ ...source, recipe: describeBase(), make: () => layerOf(store, addBase) }),
+    layerOf(store, addApplication),
+  ];
+  let made: Promise<Descriptor[]> | undefined;
+  const webLayers = (): Promise<Descriptor[]> => (made ??= makeLayers());
   return [await ensurePause(store), await ensureWeb(store, webLayers, recipe.copy()), await ensureStore(store, webLayers, recipe)].flat();
 }
 
@@ -98,11 +105,11 @@ async function ensurePause(store: ImageStore): Promise<string[]> {
   return [pauseImage];
 }
 
-async function ensureWeb(store: ImageStore, webLayers: () => Descriptor[], recipe: Hash): Promise<string[]> {
+async function ensureWeb(store: ImageStore, webLayers: () => Promise<Descriptor[]>, recipe: Hash): Promise<string[]> {
   const mark = `${webImage}:node-${process.version}-${recipe.digest("hex").slice(0, 8)}`;
   const present = store.names();
   if ([mark, ...webVersions.map((version) => `${webImage}:${version}`)].every((name) => name in present)) return [];
-  const layers = webLayers();
+  const layers = await webLayers();
   const made: string[] = [];
   const names: Record<string, Descriptor> = {};
   for (const version of webVersions) {
@@ -120,12 +127,12 @@ async function ensureWeb(store: ImageStore, webLayers: () => Descriptor[], recip
 }
 
 /** The database of examples/database.yaml: the store of this Lenj on top of the web image. */
-async function ensureStore(store: ImageStore, webLayers: () => Descriptor[], recipe: Hash): Promise<string[]> {
+async function ensureStore(store: ImageStore, webLayers: () => Promise<Descriptor[]>, recipe: Hash): Promise<string[]> {
   const program = readStoreProgram();
   for (const content of [readApplication("store/etcdctl.mjs"), ...program.files.values()]) recipe.update(content);
   const wanted = `node-${process.version}-${recipe.digest("hex")}`;
   if (recipeOf(store, store.names()[storeImage]) === wanted) return [];
-  const image = buildImage(store, [...webLayers(), layerOf(store, (tar) => addStore(tar, program))], {
+  const image = buildImage(store, [...(await webLayers()), layerOf(store, (tar) => addStore(tar, program))], {
     Env: [searchPath],
     Entrypoint: ["lenj-store"],
     ExposedPorts: { "2379/tcp": {}, "2380/tcp": {} },
@@ -142,6 +149,12 @@ function recipeOf(store: ImageStore, image: Descriptor | undefined): string | un
   if (config === undefined) return undefined;
   const found = JSON.parse(store.readBlob(config.digest).toString("utf8")) as { config?: { Labels?: Record<string, string> } };
   return found.config?.Labels?.[recipeLabel];
+}
+
+/** Changes with what `addBase` reads. An upgrade of a library rewrites ld.so.cache. */
+function describeBase(): string {
+  const files = [process.execPath, "/etc/ld.so.cache", ...programs.flatMap((name) => findProgram(name) ?? [])];
+  return [lenjVersion(), ...files.map((file) => `${file} ${statSync(file, { throwIfNoEntry: false })?.ctimeMs}`)].join("\n");
 }
 
 function addBase(tar: LayerArchive): void {

@@ -1,4 +1,4 @@
-// The images that this user's labs have pulled. The cache outlives the labs, which hold hard links to its blobs or copies of them.
+// The images that this user's labs have pulled or built. The cache outlives the labs, which hold hard links to its blobs or copies of them.
 import { accessSync, constants, rmSync } from "node:fs";
 import { homedir } from "node:os";
 import { makeDirectory } from "@lenj/base/durable";
