@@ -6,11 +6,16 @@ export type ProgramKind = ProcessSpec["kind"] | "ingress" | "supervisor" | "help
 /** They may call servers outside the lab: webhooks, identity providers, registries. */
 const meetStrangers: readonly ProgramKind[] = ["apiserver", "runtime", "helper"];
 
+/**
+ * The api-server, which all ask, would spend a tenth of its time on a small young generation. The runtime, which carries images and streams, needs
+ * the smallest: it frees their buffers before these add up to a full collection, which would double the cost of a byte.
+ */
+const semiSpaceMB: Partial<Record<ProgramKind, number>> = { apiserver: 16, runtime: 1 };
+
 /** `kinds`: the components of one process. `hasSourceMaps`: compiled files have them, bundles do not. */
 export function nodeFlagsOf(kinds: readonly ProgramKind[], hasSourceMaps: boolean): string[] {
   return [
-    // The api-server, which all ask, would spend a tenth of its time on a small young generation.
-    `--max-semi-space-size=${kinds.includes("apiserver") ? 16 : 2}`,
+    `--max-semi-space-size=${Math.max(...kinds.map((kind) => semiSpaceMB[kind] ?? 2))}`,
     // On a large host, V8 lets a busy process grow to four times its live heap.
     ...(kinds.includes("store") ? ["--heap-growing-percent=50"] : []),
     // Else the first connection has all public authorities of Node.js parsed, though it trusts only the lab's: a tenth of a start.

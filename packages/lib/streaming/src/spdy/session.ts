@@ -8,14 +8,13 @@
 import type { Duplex } from "node:stream";
 import { closeGently, send } from "@lenj/base";
 import { Substream } from "../substream.js";
+import { isControl, readFrames } from "./frames.js";
 import { HeaderCodec, type Headers } from "./header-block.js";
 
 const type = { synStream: 1, synReply: 2, rstStream: 3, ping: 6 } as const;
 const fin = 1;
 const cancel = 5;
-const maxChunkBytes = 32 * 1024;
-/** Larger frames are an attack or a mistake; the connection ends. */
-const maxFrameBytes = 16 * 1024 * 1024;
+const maxChunkBytes = 1024 * 1024;
 /** Streams open at a time; one more ends the connection. */
 const maxStreams = 10_000;
 
@@ -92,7 +91,7 @@ export class SPDYSession {
         const header = Buffer.alloc(8);
         header.writeUInt32BE(id, 0);
         header.writeUInt32BE((isLast ? fin << 24 : 0) + chunk.length, 4);
-        await this.#write(Buffer.concat([header, chunk]));
+        await this.#write(header, chunk);
       }
     });
   }
@@ -121,29 +120,18 @@ export class SPDYSession {
   }
 
   async #read(onStream: SPDYSessionOptions["onStream"]): Promise<void> {
-    let buffer: Buffer = Buffer.alloc(0);
-    for await (const chunk of this.connection) {
-      buffer = buffer.length === 0 ? (chunk as Buffer) : Buffer.concat([buffer, chunk as Buffer]);
-      while (buffer.length >= 8) {
-        const length = buffer.readUIntBE(5, 3);
-        if (length > maxFrameBytes) throw new Error(`SPDY frame of ${length} bytes is too large`);
-        if (buffer.length < 8 + length) break;
-        await this.#onFrame(buffer.subarray(0, 8), buffer.subarray(8, 8 + length), onStream);
-        buffer = buffer.subarray(8 + length);
+    for await (const { header, body, isWhole } of readFrames(this.connection)) {
+      const isLast = isWhole && (header.readUInt8(4) & fin) !== 0;
+      if (isControl(header)) await this.#onControl(header, body, isLast, onStream);
+      else {
+        const stream = this.#streams.get(header.readUInt32BE(0) & 0x7fffffff);
+        if (body.length > 0) await stream?.receive(body);
+        if (isLast) stream?.receiveEnd();
       }
     }
   }
 
-  async #onFrame(header: Buffer, body: Buffer, onStream: SPDYSessionOptions["onStream"]): Promise<void> {
-    const isControl = (header.readUInt8(0) & 0x80) !== 0;
-    const isLast = (header.readUInt8(4) & fin) !== 0;
-    if (!isControl) {
-      const stream = this.#streams.get(header.readUInt32BE(0) & 0x7fffffff);
-      // The frame's bytes live in the read buffer, which is not reused: no copy is needed.
-      if (body.length > 0) await stream?.receive(body);
-      if (isLast) stream?.receiveEnd();
-      return;
-    }
+  async #onControl(header: Buffer, body: Buffer, isLast: boolean, onStream: SPDYSessionOptions["onStream"]): Promise<void> {
     switch (header.readUInt16BE(2)) {
       case type.synStream:
         return this.#onOpened(body, isLast, onStream);
@@ -185,12 +173,16 @@ export class SPDYSession {
     header.writeUInt16BE(0x8003, 0);
     header.writeUInt16BE(kind, 2);
     header.writeUInt32BE(body.length, 4);
-    return this.#write(Buffer.concat([header, body]));
+    return this.#write(header, body);
   }
 
-  #write(bytes: Buffer): Promise<void> {
+  #write(header: Buffer, body: Buffer): Promise<void> {
     if (this.connection.destroyed || this.connection.writableEnded) return Promise.reject(new Error("SPDY connection is closed"));
-    return send(this.connection, bytes);
+    this.connection.cork();
+    this.connection.write(header);
+    const sent = send(this.connection, body);
+    this.connection.uncork();
+    return sent;
   }
 
   #inOrder(task: () => Promise<void>): Promise<void> {
