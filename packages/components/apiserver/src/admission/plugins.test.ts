@@ -27,7 +27,7 @@ function dependencies(reader = new MemoryReader()): AdmissionDependencies & Admi
     clock: new ManualClock(),
     random: new SeededRandom(1),
     changer: reader,
-    resources: () => new ServedResources([]),
+    resources: () => new ServedResources(),
     webhooks: noWebhooks,
     create: () => Promise.reject(new Error("nothing is made here")),
   };

@@ -67,13 +67,12 @@ const retryMs = 1_000;
 /** One APIService for each group and version of custom resources, for as long as there is one. Source: controllers/crdregistration. */
 export function followDefinitions(tasks: TaskGroup, { live, reader, writer, clock, logger, warm }: FollowTools): void {
   const sync = async (signal: AbortSignal): Promise<void> => {
-    const custom = live.current.all.filter(({ declaration }) => declaration.definition !== undefined);
-    const wanted = new Map(
-      custom.map(({ declaration: { gvk } }) => {
-        const service = apiServiceOf(gvk, customPriorities, followed);
-        return [service.metadata?.name ?? "", service];
-      }),
-    );
+    const wanted = new Map<string, APIService>();
+    for (const [group, resources] of live.current.byGroup) {
+      const custom = resources.filter(({ declaration }) => declaration.definition !== undefined);
+      for (const version of new Set(custom.map(({ declaration }) => declaration.gvk.version)))
+        wanted.set(`${version}.${group}`, apiServiceOf({ group, version }, customPriorities, followed));
+    }
     for (const [name, service] of wanted)
       if (reader.get(resource, undefined, name) === undefined) await unlessOvertaken(writer.create(resource, undefined, service, signal));
     for (const { metadata } of reader.list<APIService>(resource)) {

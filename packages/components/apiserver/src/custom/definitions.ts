@@ -14,7 +14,7 @@ import {
   type ResourceDeclaration,
   semanticEqual,
 } from "@lenj/apimachinery";
-import { type Clock, type Logger, Notifier, pause, type TaskGroup } from "@lenj/base";
+import { type Clock, getOrInsert, type Logger, Notifier, pause, type TaskGroup } from "@lenj/base";
 import type { apiextensionsv1 } from "@lenj/proto/k8s";
 import type { ObjectReader } from "../auth/ports.js";
 import type { DirectWriter } from "../handlers/direct-writer.js";
@@ -47,6 +47,8 @@ export class CustomResources {
   readonly #tools: DefinitionTools;
   /** What each resource is served by. */
   readonly #served = new Map<string, Definition>();
+  /** All definitions, by group and name. */
+  readonly #groups = new Map<string, Map<string, Definition>>();
   readonly #waiting = new Set<string>();
   readonly #changes = new Notifier();
 
@@ -69,6 +71,10 @@ export class CustomResources {
   #onChange(before: Definition | undefined, after: Definition | undefined): void {
     const definition = (after ?? before) as Definition;
     const name = definition.metadata?.name ?? "";
+    const group = getOrInsert(this.#groups, definition.spec.group, () => new Map<string, Definition>());
+    if (after === undefined) group.delete(name);
+    else group.set(name, after);
+    if (group.size === 0) this.#groups.delete(definition.spec.group);
     this.#serve(name, after);
     this.#reconcileSoon(name);
     // Names that became free may be what others wait for.
@@ -99,9 +105,7 @@ export class CustomResources {
         isTerminating: () => isTrue(this.#read(name) ?? definition, "Terminating"),
       });
       // A version of a built-in group cannot be extended.
-      const taken = live.current.all.flatMap(({ declaration: { gvk, definition: schema } }) =>
-        schema === undefined && gvk.group === definition.spec.group ? gvk.version : [],
-      );
+      const taken = live.servedUnder("").flatMap(({ declaration: { gvk } }) => (gvk.group === definition.spec.group ? gvk.version : []));
       live.replace(
         memberOf(definition),
         versions.filter(({ declaration }) => !taken.includes(declaration.gvk.version)),
@@ -117,7 +121,7 @@ export class CustomResources {
   }
 
   #groupOf({ spec }: Definition): Definition[] {
-    return this.#tools.reader.list<Definition>(resource).filter((other) => other.spec.group === spec.group);
+    return [...(this.#groups.get(spec.group)?.values() ?? [])];
   }
 
   #reconcileSoon(name: string): void {

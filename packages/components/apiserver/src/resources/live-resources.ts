@@ -4,7 +4,7 @@
 // L1. A snapshot is swapped as a whole; who holds an older one goes on with what it has.
 // L2. The caches of a resource end when it leaves the set. Requests that still hold it read from the store.
 import { formatAPIVersion, type KubernetesObject, type ResourceDeclaration } from "@lenj/apimachinery";
-import type { Clock, Logger } from "@lenj/base";
+import { type Clock, getOrInsert, type Logger } from "@lenj/base";
 import type { ObjectCodec } from "../core/codec.js";
 import type { ObjectStorage } from "../core/storage.js";
 import type { ResourceExtension } from "../handlers/extension.js";
@@ -40,8 +40,11 @@ interface Member {
 
 export class LiveResources {
   readonly #options: LiveResourcesOptions;
-  /** By name; those of the server itself first, the others in the order of their names. */
+  /** By name: "" for the server's own, and otherwise GROUP/RESOURCE. */
   readonly #members = new Map<string, Member>();
+  readonly #namesByGroup = new Map<string, Set<string>>();
+  /** What is served of each group that has not changed since the last snapshot. */
+  readonly #lists = new Map<string, readonly ServedResource[]>();
   #extensions: ReadonlyMap<string, ResourceExtension> = new Map();
   /** Undefined after a change, until somebody asks: a server with a thousand definitions begins with as many changes. */
   #current: ServedResources | undefined;
@@ -90,12 +93,17 @@ export class LiveResources {
   /** Serves `versions` under `name`, in place of what was served under it; none end that. They share one place in the store. */
   replace(name: string, versions: readonly VersionSource[]): void {
     const former = this.#members.get(name);
-    if (versions.length === 0) this.#members.delete(name);
-    else {
+    const names = getOrInsert(this.#namesByGroup, groupOf(name), () => new Set<string>());
+    if (versions.length === 0) {
+      this.#members.delete(name);
+      names.delete(name);
+      if (names.size === 0) this.#namesByGroup.delete(groupOf(name));
+    } else {
+      names.add(name);
       const { resources, fed } = this.#serve(versions);
       this.#members.set(name, { resources, fed: [fed] });
     }
-    this.#publish();
+    this.#publish(name);
     if (former !== undefined) this.#end(former);
   }
 
@@ -104,7 +112,7 @@ export class LiveResources {
     if (this.#listings.get(name) === listing) return;
     if (listing === undefined) this.#listings.delete(name);
     else this.#listings.set(name, listing);
-    this.#publish();
+    this.#publish(name);
   }
 
   servedUnder(name: string): readonly ServedResource[] {
@@ -185,22 +193,35 @@ export class LiveResources {
     }
   }
 
-  #publish(): void {
+  /** `name`: the only member that has changed. */
+  #publish(name = ""): void {
     this.#current = undefined;
+    if (name === "") this.#lists.clear();
+    else this.#lists.delete(groupOf(name));
     for (const observer of this.#observers) observer();
   }
 
   #snapshot(): ServedResources {
-    const names = [...this.#members.keys()].sort();
-    const all = names.flatMap((name) =>
-      this.servedUnder(name).map((resource) => (this.#listings.has(name) ? { ...resource, listing: this.#listings.get(name) } : resource)),
-    );
-    return new ServedResources(
-      all.map((resource) => {
-        const { gvk, plural } = resource.declaration;
-        const extension = this.#extensions.get(`${gvk.group}/${plural}`) ?? resource.extension;
-        return extension === resource.extension ? resource : { ...resource, extension };
-      }),
+    const builtin = this.servedUnder("").map(({ declaration }) => declaration.gvk.group);
+    const custom = [...this.#namesByGroup.keys()]
+      .map((group) => `${group}/`)
+      .sort()
+      .map(groupOf);
+    const groups = [...new Set([...builtin, ...custom])];
+    return new ServedResources(new Map(groups.map((group) => [group, getOrInsert(this.#lists, group, () => this.#list(group))])));
+  }
+
+  #list(group: string): ServedResource[] {
+    return ["", ...[...(this.#namesByGroup.get(group) ?? [])].sort()].flatMap((name) =>
+      this.servedUnder(name)
+        .filter(({ declaration }) => declaration.gvk.group === group)
+        .map((resource) => {
+          const extension = this.#extensions.get(`${group}/${resource.declaration.plural}`) ?? resource.extension;
+          const listing = this.#listings.get(name);
+          return extension === resource.extension && listing === undefined ? resource : { ...resource, extension, listing };
+        }),
     );
   }
 }
+
+const groupOf = (name: string): string => name.slice(0, name.indexOf("/"));

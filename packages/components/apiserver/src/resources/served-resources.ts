@@ -1,7 +1,7 @@
 // The resources of this server at one moment, by the names under which requests ask for them.
 //
 // Owns:  nothing; a snapshot never changes. Another set of resources is another snapshot (see live-resources.ts).
-import { formatAPIVersion, type GroupVersionKind, newInternalError, type ResourceDeclaration, type Subresource } from "@lenj/apimachinery";
+import { type GroupVersionKind, newInternalError, type ResourceDeclaration, type Subresource } from "@lenj/apimachinery";
 import type { ObjectCodec } from "../core/codec.js";
 import { type DiscoveryGroup, groupDeclarations } from "../core/discovery.js";
 import type { ResourceExtension } from "../handlers/extension.js";
@@ -33,57 +33,48 @@ export interface Endpoint {
 }
 
 export class ServedResources {
-  readonly all: readonly ServedResource[];
-  readonly groups: readonly DiscoveryGroup[];
-  readonly #byName = new Map<string, ServedResource>();
-  readonly #byGroupResource = new Map<string, ServedResource>();
-  readonly #byKind = new Map<string, ServedResource>();
-  readonly #byGroup: ReadonlyMap<string, DiscoveryGroup>;
-  readonly #groupVersions = new Set<string>();
+  /** In the order of discovery. Snapshots share the lists of unchanged groups, so a change does not cost more with each definition. */
+  readonly byGroup: ReadonlyMap<string, readonly ServedResource[]>;
+  #all: readonly ServedResource[] | undefined;
+  #groups: readonly DiscoveryGroup[] | undefined;
 
-  constructor(all: readonly ServedResource[]) {
-    this.all = all;
-    this.groups = groupDeclarations(all.flatMap(discovered));
-    this.#byGroup = new Map(this.groups.map((group) => [group.name, group]));
-    for (const resource of all) {
-      const { gvk, plural } = resource.declaration;
-      const groupVersion = formatAPIVersion(gvk.group, gvk.version);
-      this.#groupVersions.add(groupVersion);
-      setFirst(this.#byName, `${groupVersion}/${plural}`, resource);
-      setFirst(this.#byGroupResource, `${gvk.group}/${plural}`, resource);
-      setFirst(this.#byKind, `${groupVersion}/${gvk.kind}`, resource);
-    }
+  constructor(byGroup: ServedResources["byGroup"] = new Map()) {
+    this.byGroup = byGroup;
+  }
+
+  get all(): readonly ServedResource[] {
+    return (this.#all ??= [...this.byGroup.values()].flat());
+  }
+
+  get groups(): readonly DiscoveryGroup[] {
+    return (this.#groups ??= groupDeclarations(this.all.flatMap(discovered)));
   }
 
   find(group: string, version: string, resource: string): ServedResource | undefined {
-    return this.#byName.get(`${formatAPIVersion(group, version)}/${resource}`);
+    return this.byGroup.get(group)?.find(({ declaration }) => declaration.plural === resource && declaration.gvk.version === version);
   }
 
   /** The first served version of a resource. */
   preferred(group: string, resource: string): ServedResource | undefined {
-    return this.#byGroupResource.get(`${group}/${resource}`);
+    return this.byGroup.get(group)?.find(({ declaration }) => declaration.plural === resource);
   }
 
   byKind({ group, version, kind }: GroupVersionKind): ServedResource | undefined {
-    return this.#byKind.get(`${formatAPIVersion(group, version)}/${kind}`);
+    return this.byGroup.get(group)?.find(({ declaration: { gvk } }) => gvk.kind === kind && gvk.version === version);
   }
 
   hasGroupVersion(group: string, version: string): boolean {
-    return this.#groupVersions.has(formatAPIVersion(group, version));
+    return this.byGroup.get(group)?.some(({ declaration }) => declaration.gvk.version === version) === true;
   }
 
   group(name: string): DiscoveryGroup | undefined {
-    return this.#byGroup.get(name);
+    return this.groups.find((group) => group.name === name);
   }
 }
 
 function discovered({ declaration, listing }: ServedResource): ResourceDeclaration[] {
   if (listing === undefined) return [declaration];
   return listing === "hidden" ? [] : [{ ...declaration, verbs: ["delete", "deletecollection", "get", "list", "watch"] }];
-}
-
-function setFirst<T>(map: Map<string, T>, key: string, value: T): void {
-  if (!map.has(key)) map.set(key, value);
 }
 
 export function endpointOf(resource: ServedResource, subresource?: Subresource): Endpoint {

@@ -138,7 +138,7 @@ describe("OwnerReferencesPermissionEnforcement", () => {
         }),
         rulesFor: () => ({ resourceRules: [], nonResourceRules: [], incomplete: false }),
       },
-      resources: () => new ServedResources([]),
+      resources: () => new ServedResources(),
     });
 
   it("asks who names an owner later for the right to delete", async () => {

@@ -31,7 +31,7 @@ function namespaceWith(...quotas: ResourceQuota[]): { attempt: (facts: WriteFact
     changer: reader,
     clock: new ManualClock(),
     random: new SeededRandom(1),
-    resources: () => new ServedResources([]),
+    resources: () => new ServedResources(),
     webhooks: { call: () => Promise.reject(new Error("there are no webhooks")) },
     create: () => Promise.reject(new Error("nothing is made here")),
     enabled: [],
