@@ -7,6 +7,8 @@ export interface Side {
   readonly program: string;
   /** The user's home, which also holds the lab. */
   readonly home: string;
+  /** The user's cache, which outlives a lab. */
+  readonly cache: string;
   /** Of `lenj up`. */
   readonly flags: readonly string[];
   /** Who runs the commands, if not this process's user. */
@@ -17,7 +19,7 @@ export interface Side {
 const commandMsMax = 900_000;
 
 /** Runs a bash script with `lenj` defined, and the lab as kubectl's cluster. Throws if one of its commands fails. */
-export async function runOn({ program, home, user, signal }: Side, script: string, input = ""): Promise<void> {
+export async function runOn({ program, home, cache, user, signal }: Side, script: string, input = ""): Promise<void> {
   const child = spawn("bash", ["-euo", "pipefail", "-c", `lenj() { "$NODE" "$LENJ" "$@"; }\n${script}`], {
     ...user,
     signal,
@@ -30,6 +32,7 @@ export async function runOn({ program, home, user, signal }: Side, script: strin
       LENJ: program,
       KUBECONFIG: `${home}/lab/kubeconfig`,
       LENJ_STATE: `${home}/lab`,
+      LENJ_CACHE: cache,
       LENJ_EGRESS: "off",
       LENJ_PULL_THROUGH: "off",
     },

@@ -34,11 +34,19 @@ export async function benchJobs(argv: readonly string[]): Promise<void> {
     chmodSync(folder, 0o755);
     const program = values.lenj === "" ? install(`${folder}/package`, user) : resolve(values.lenj);
     // Otherwise `kubectl logs` gets only the last 10 MB.
-    const ours: Side = { program, signal, user, home: `${folder}/lenj`, flags: ["--component-arg=kubelet:--container-log-max-size=10Gi"] };
+    const ours: Side = {
+      program,
+      signal,
+      user,
+      home: `${folder}/lenj`,
+      cache: `${folder}/lenj-cache`,
+      flags: ["--component-arg=kubelet:--container-log-max-size=10Gi"],
+    };
     const theirs = {
       ...ours,
       user: undefined,
       home: `${folder}/upstream`,
+      cache: `${folder}/upstream-cache`,
       flags: [...ours.flags, `--upstream=${resolve(values.upstream)}`],
     };
     const sides = [...(values.upstream === "" ? [ours] : [ours, theirs]).entries()];
@@ -58,8 +66,8 @@ export async function benchJobs(argv: readonly string[]): Promise<void> {
       for (const [row, rounds] of rows) if (!printed.has(row)) print(row, "s", rounds);
       for (const row of rows.keys()) printed.add(row);
     };
-    // The first start of an installation fills its code cache.
-    await measure(ours, [], () => {});
+    // A first start fills the installation's code cache and the user's cache.
+    for (const [, side] of sides) await measure(side, [], () => {});
     for (const name of values.only) await compareSides((await groups[name]?.({ inputs: folder, scale: values.scale })) ?? []);
     if (values.suite !== "") await compareSides([{ name: "the suite", script: values.suite }]);
   });
@@ -74,8 +82,10 @@ function install(directory: string, user: Side["user"]): string {
 }
 
 async function measure(side: Side, jobs: readonly Job[], note: Note): Promise<void> {
-  mkdirSync(side.home);
-  if (side.user !== undefined) chownSync(side.home, side.user.uid, side.user.gid);
+  for (const directory of [side.home, side.cache]) {
+    mkdirSync(directory, { recursive: true });
+    if (side.user !== undefined) chownSync(directory, side.user.uid, side.user.gid);
+  }
   const start = { name: "start a lab", script: 'xargs -0 "$NODE" "$LENJ" up', input: side.flags.join("\0") };
   try {
     for (const job of [start, ...jobs]) await perform(side, job, note);
