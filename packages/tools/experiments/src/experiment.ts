@@ -209,3 +209,11 @@ export interface Experiment {
   readonly random?: RandomFaults;
   readonly expect: Expectations;
 }
+
+/** Those of the probes and of the conditions. */
+export const checksOf = ({ probes, faults, steps, random }: Experiment): Check[] =>
+  [
+    ...probes.map(({ check }) => check),
+    ...[...faults, ...steps].map(({ when }) => when),
+    ...[...faults, ...(random?.choices ?? [])].map(({ until }) => until),
+  ].filter((check) => check !== undefined);

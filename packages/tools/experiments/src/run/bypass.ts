@@ -17,15 +17,19 @@ const hostsOf = (faults: readonly Fault[]): string[] =>
 export const disturbsDNS = ({ faults, random }: Experiment): boolean =>
   hostsOf([...faults, ...(random?.choices ?? [])].flatMap((entry) => entry.faults)).some((name) => /^dns-\d+$/.test(name));
 
-/** Each as "HOST.NAMESPACE.", with the namespace in which it is looked up. The host may name another. */
-export function hostsOfLoad({ requests, probes, clients }: Experiment): string[] {
-  const hosts = [
-    ...requests.map(({ service, namespace }) => [service, namespace]),
+/** Each HOST:PORT, with the namespace in which it is looked up. */
+export function addressesOfLoad({ requests, probes, clients }: Experiment): { address: string; namespace: string }[] {
+  const pairs = [
+    ...requests.map(({ service, port, namespace }) => [`${service}:${port}`, namespace]),
     ...probes.map(({ check }) => [addressOfCheck(check), check.namespace]),
     ...clients.flatMap(({ forward, namespace }) => Object.values(forward).map((address) => [address, namespace])),
   ];
-  return hosts.flatMap(([address, namespace]) => (address ? `${address.split(":")[0]}.${namespace}.` : []));
+  return pairs.flatMap(([address, namespace = ""]) => (address ? { address, namespace } : []));
 }
+
+/** Each as "HOST.NAMESPACE.". The host may name another namespace. */
+export const hostsOfLoad = (experiment: Experiment): string[] =>
+  addressesOfLoad(experiment).map(({ address, namespace }) => `${address.split(":")[0]}.${namespace}.`);
 
 /** The experiment's own, and those that its load and probes may name. */
 export function namespacesOf(experiment: Experiment): Set<string | undefined> {

@@ -6,7 +6,7 @@ import { type Clock, getOrInsert } from "@lenj/base";
 import { resources } from "@lenj/client";
 import type { LabSession } from "@lenj/lab";
 import type { corev1 } from "@lenj/proto/k8s";
-import type { Bounds, Experiment, Probe, WriteLoad } from "../experiment.js";
+import { type Bounds, checksOf, type Experiment, type Probe, type WriteLoad } from "../experiment.js";
 import { BlindTime } from "../judge/blind-time.js";
 import { casesOf, endOf, isFailure } from "../judge/calls.js";
 import { calmMs } from "../judge/outages.js";
@@ -85,15 +85,9 @@ export class Load {
     this.#lateProbes = this.#probesOf("after").flatMap((probe) => (probe.phases.includes("during") ? [] : samplerOf(probe)));
   }
 
-  /** Rejects if the lab cannot reach what a probe or condition names. */
-  async prepareNetwork(): Promise<void> {
-    const { probes, faults, steps, random } = this.options.experiment;
-    const all = [
-      ...probes.map(({ check }) => check),
-      ...[...faults, ...steps].map(({ when }) => when),
-      ...[...faults, ...(random?.choices ?? [])].map(({ until }) => until),
-    ];
-    for (const check of all) if (check !== undefined) await this.options.checks.prepare(check);
+  /** Rejects if the lab cannot reach what a probe or condition names, or if it names a field that does not exist. */
+  async prepareChecks(): Promise<void> {
+    for (const check of checksOf(this.options.experiment)) await this.options.checks.prepare(check);
   }
 
   /** Waits until each load, probe and client has succeeded. Throws NoBaselineError or Error. */

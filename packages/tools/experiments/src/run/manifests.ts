@@ -6,7 +6,7 @@ import { findAdoption, isOrphan } from "./adoption.js";
 import type { RunPorts } from "./ports.js";
 import { startMsMax } from "./recovery.js";
 import { type SessionChanges, undoWithSession } from "./session-changes.js";
-import { canChangeOneWay, findLastingChange } from "./undo-changes.js";
+import { canChangeOneWay, findLastingChange, planUndo } from "./undo-changes.js";
 import { PermanentError, retry, withDeadline } from "./waiting.js";
 
 const applyMsMax = 600_000;
@@ -62,6 +62,9 @@ function parseObjects(json: string): KubeObject[] {
   return output.kind === "List" ? ((output as { items?: KubeObject[] }).items ?? []) : [output];
 }
 
+const byUID = (objects: readonly KubeObject[]): Map<string, KubeObject> =>
+  new Map(objects.map((object) => [object.metadata?.uid ?? "", object]));
+
 async function refuseAdoptions(
   render: () => Promise<KubeObject[]>,
   existing: readonly KubeObject[],
@@ -110,7 +113,7 @@ export async function applyManifests(files: readonly string[], options: ApplyOpt
     // Beside an unknown kind, kubectl prints the other objects only if it was given several files.
     const getTwice = (error: Error): Promise<string> => (lacksKind(error) ? get(...flags.slice(0, 1)) : Promise.reject(error));
     const text = await get().catch(getTwice).catch(keepPartialOutput);
-    return new Map(parseObjects(text).map((object) => [object.metadata?.uid ?? "", object]));
+    return byUID(parseObjects(text));
   };
   const useExisting = async (): Promise<Map<string, KubeObject>> => {
     const found = await existing().catch(giveUp);
@@ -127,8 +130,9 @@ export async function applyManifests(files: readonly string[], options: ApplyOpt
   const atRisk = [...before.values()].filter((object) => canChangeOneWay(object) && !undo.isCreated(object));
   const lasting = atRisk.length === 0 ? undefined : findLastingChange(await render(), atRisk);
   if (lasting !== undefined) throw new Error(lasting);
-  const [applied] = await Promise.allSettled([kubectl("apply")]);
-  const after = await existing();
+  const [applied] = await Promise.allSettled([kubectl("apply", "--output=json")]);
+  // After a failure, kubectl does not print the objects that it has applied.
+  const after = applied.status === "fulfilled" ? byUID(parseObjects(applied.value)) : await existing();
   await undo.record([...before.values()], [...after.values()]);
   if (applied.status === "rejected") {
     // Another run has created one of them at the same time.
@@ -146,6 +150,6 @@ export async function applyManifests(files: readonly string[], options: ApplyOpt
   const chaos = [...after.values()].flatMap(({ apiVersion, kind, metadata }) =>
     apiVersion?.startsWith("chaos-mesh.org/") ? `${kind} ${metadata?.name}` : [],
   );
-  const isUnchanged = applied.value.split("\n").every((line) => line === "" || line.endsWith(" unchanged"));
+  const isUnchanged = [...after].every(([uid, object]) => planUndo(before.get(uid) ?? {}, object) === undefined);
   return { uids: new Set(after.keys()), isUnchanged, chaos };
 }

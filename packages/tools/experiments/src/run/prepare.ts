@@ -5,7 +5,7 @@ import { abridge, seconds } from "../judge/findings.js";
 import { observeWorkloads, type Workload, type WorkloadObjects } from "../workloads.js";
 import { Actions } from "./actions.js";
 import { NoBaselineError } from "./baseline.js";
-import { disturbsDNS, namespacesOf } from "./bypass.js";
+import { addressesOfLoad, disturbsDNS, namespacesOf } from "./bypass.js";
 import { Checks } from "./checks.js";
 import { JobWatch } from "./jobs.js";
 import { Load } from "./load.js";
@@ -45,6 +45,8 @@ export async function prepareRun(
   const isVolatile = [...experiment.faults, ...(experiment.random?.choices ?? [])].some(({ faults }) => faults.some(needsVolatileVolumes));
   const session = own(await ports.lab.openSession(isVolatile ? { volatileNamespace: experiment.namespace ?? "" } : {}));
   own(ports.network);
+  // The lab's proxy starts while the manifests are applied. Whatever needs it reports a failure.
+  for (const { address } of addressesOfLoad(experiment)) ports.network.prepare(address).catch(() => {});
   if (disturbsDNS(experiment)) await ports.network.useClusterDNS?.();
   const checks = new Checks(ports);
   const actions = own(new Actions(ports, session, experiment.namespace));
@@ -62,7 +64,7 @@ export async function prepareRun(
   });
   const load = own(new Load({ experiment, checks, session, seed, onWait: (text, cause) => onWait(checks.explain(text, cause)), signal }));
   const baseline = { clock: ports.clock, withinMs: experiment.readyWithinMs, signal, onWait };
-  const [, late] = await Promise.all([load.prepareNetwork(), awaitWorkloads(ports, ({ uid }) => applied.has(uid), baseline)]);
+  const [, late] = await Promise.all([load.prepareChecks(), awaitWorkloads(ports, ({ uid }) => applied.has(uid), baseline)]);
   for (const action of experiment.setup)
     await actions.perform(action, signal, onWait).catch((cause: Error) => {
       throw new Error(`The setup step "${action.name}" failed: ${cause.message}`, { cause });
