@@ -26,6 +26,8 @@ const aims: readonly Aim[] = [
   { row: /^20 calls of kubectl exec: beyond/, of: "ratio", atMost: 0.333 },
   { row: /^(install |remove the |kubectl (logs|cp) |port-forward |load an image |the suite)[^:]*$/, of: "ratio", atMost: 0.333 },
   { row: /^15 s of an idle lab: CPU time$/, of: "ratio", atMost: 0.5 },
+  { row: /^an experiment beyond its duration/, of: "figure", atMost: 10 },
+  { row: /^the next attempt begins/, of: "figure", atMost: 3 },
   { row: /^Go client: put, 1 client(, cold)?$/, of: "ratio", atLeast: 1.1 },
   { row: /^Go client: put, 64 clients(, cold)?$/, of: "ratio", atLeast: 1.5 },
   { row: /^Go client: put, 1,000 clients(, cold)?$/, of: "ratio", atLeast: 2 },

@@ -4,6 +4,7 @@ import { boolFlag, intFlag, stringFlag } from "@lenj/component-base";
 import { describeAims } from "./aims.js";
 import { benchAPI } from "./api/table.js";
 import { benchCluster } from "./cluster/table.js";
+import { benchExperiments } from "./experiments/table.js";
 import { benchImages } from "./images/table.js";
 // Benchmarks as ratios against upstream in the same run. Prints tables; judges nothing.
 //   jobs    whole jobs of users, on a default lab and on a lab of upstream's components
@@ -17,6 +18,7 @@ import { benchImages } from "./images/table.js";
 //   network our proxy and kube-proxy, our DNS server and CoreDNS
 //   cluster our scheduler and controller-manager, and upstream's
 //   scale   keys, watchers, objects, nodes and Services at ten and a hundred times a usual size
+//   experiments  what Lenj adds to an experiment, and between attempts
 // Without a name: all of them, and what came out beside what is aimed at.
 import { benchJobs } from "./jobs/table.js";
 import { benchLab } from "./lab/table.js";
@@ -43,6 +45,7 @@ const parts: Readonly<Record<string, (argv: readonly string[]) => Promise<void>>
   network: benchNetwork,
   cluster: benchCluster,
   scale: benchScale,
+  experiments: benchExperiments,
 };
 
 /** The parts of `--quick`, with their flags. */
