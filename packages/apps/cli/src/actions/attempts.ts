@@ -1,9 +1,10 @@
-// Runs an experiment again and again from the same state, on a fork of the lab. See fork-keeper.ts.
+// Runs an experiment again and again from the same state, on a fork of the lab. See fork-keeper.ts and fork-baseline.ts.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { SystemClock } from "@lenj/base";
 import { resources } from "@lenj/client";
 import type { LoadedExperiment } from "@lenj/experiments/drivers/experiment-file";
+import { findExperimentObstacle } from "@lenj/experiments/reset/obstacles";
 import { loopbackPortsOf } from "@lenj/experiments/run/loopback-ports";
 import { listHealthy } from "@lenj/experiments/run/starting-state";
 import { findForkObstacle } from "@lenj/lab/backends";
@@ -13,6 +14,7 @@ import { withApiClient } from "../drivers/api-client.js";
 import { variablesOf } from "./env.js";
 import { type ExperimentOptions, interruptibly } from "./experiment.js";
 import { say } from "./experiment-files.js";
+import { ForkBaseline } from "./fork-baseline.js";
 import type { KeeperResponse } from "./fork-keeper.js";
 
 export interface Attempts {
@@ -44,10 +46,17 @@ export async function withAttempts<T>(
     throw new Error(`Cannot run the attempts on a fork of the lab in ${lab.paths.state}: ${obstacle}. ${alternative}`.trim());
   const healthy = await withApiClient(lab, (client) => listHealthy({ client, clock: new SystemClock() }));
   const workOn = ({ prepare, signal }: Attempts): Promise<T> => work({ prepare: async () => ({ ...(await prepare()), healthy }), signal });
-  return await interruptibly((signal) => (isInPlace ? workOn({ prepare: async () => ({ state }), signal }) : onFork(lab, signal, workOn)));
+  return await interruptibly((signal) =>
+    isInPlace ? workOn({ prepare: async () => ({ state }), signal }) : onFork(lab, experiment, signal, workOn),
+  );
 }
 
-async function onFork<T>(lab: Lab, signal: AbortSignal, work: (attempts: Attempts) => Promise<T>): Promise<T> {
+async function onFork<T>(
+  lab: Lab,
+  experiment: LoadedExperiment["experiment"],
+  signal: AbortSignal,
+  work: (attempts: Attempts) => Promise<T>,
+): Promise<T> {
   const origin = lab.paths.state;
   const keeper = spawn(process.execPath, [process.argv[1] ?? "", "--state", origin, "experiment", "keep-fork"], {
     detached: true,
@@ -59,21 +68,41 @@ async function onFork<T>(lab: Lab, signal: AbortSignal, work: (attempts: Attempt
   // The experiment's commands inherit this environment. Nothing in it may lead to the original, not even a `lenj` that names it.
   process.env[forkOriginVariable] = origin;
   const inherited = Object.entries(variablesOf(lab)).flatMap(([name, value]) => (process.env[name] === value ? name : []));
-  const prepare: Attempts["prepare"] = async () => {
+  const rewind = async (): Promise<Lab> => {
     keeper.send({}, () => {});
     const lost = exited.then((): [KeeperResponse] => [{ error: "the process that manages it has exited" }]);
     const [response] = await Promise.race([once(keeper, "message", { signal }) as Promise<[KeeperResponse]>, lost]).finally(() =>
       signal.throwIfAborted(),
     );
     if ("error" in response) throw new Error(`Cannot start the fork: ${response.error}`);
-    const own = variablesOf(readOwnLab(response.state));
+    const fork = readOwnLab(response.state);
+    const own = variablesOf(fork);
     for (const name of inherited) process.env[name] = own[name];
-    return { state: response.state };
+    return fork;
+  };
+  /** The running fork, with its baseline or the reason why it has none. */
+  let current: { readonly state: string; readonly baseline: ForkBaseline | string } | undefined;
+  const release = async (): Promise<void> => {
+    if (current?.baseline instanceof ForkBaseline) await current.baseline.close();
+    current = undefined;
+  };
+  const prepare: Attempts["prepare"] = async () => {
+    if (current !== undefined) {
+      const { state, baseline } = current;
+      const obstacle = baseline instanceof ForkBaseline ? await baseline.restore(signal) : baseline;
+      if (obstacle === undefined) return { state };
+      say(`Rewinding the fork, because ${obstacle}`);
+      await release();
+    }
+    const fork = await rewind();
+    current = { state: fork.paths.state, baseline: findExperimentObstacle(experiment) ?? (await ForkBaseline.record(fork, signal)) };
+    return { state: current.state };
   };
   try {
     return await work({ prepare, signal });
   } finally {
     if (signal.aborted) say("Removing the fork");
+    await release();
     if (keeper.connected) keeper.disconnect();
     await exited;
   }

@@ -34,11 +34,12 @@ export { clusterInfo, joinRules, tokenSecret } from "../remote-hosts/join-object
 export { linkDevice } from "../remote-hosts/link.js";
 export { NetworkClient } from "../shared-network/drivers/client.js";
 export { connectClusters, startOnSharedNetwork } from "../shared-network/drivers/clusters.js";
+export { FileBaseline } from "../snapshots/drivers/file-baseline.js";
 export { forkState } from "../snapshots/drivers/fork.js";
 export { discardUnsyncedLayers, hasLostLayers } from "../snapshots/drivers/node-images.js";
 export { restoreBackup } from "../snapshots/drivers/restore-backup.js";
 export { rewindState } from "../snapshots/drivers/rewind.js";
-export { createScratchFork, findForkObstacle } from "../snapshots/drivers/scratch-fork.js";
+export { createScratchFork, findForkObstacle, rewindScratchFork, type ScratchFork } from "../snapshots/drivers/scratch-fork.js";
 export {
   checkSnapshotFiles,
   listSnapshots,

@@ -1,6 +1,7 @@
 // A lab's model: its topology, API, status and texts. It needs no Node.js module, and also runs in a browser.
 
 export { defined } from "@lenj/base";
+export { componentOf } from "@lenj/kubelet/system-pods";
 export type { ActiveFault, BackendName, LabStatus, ProcessStatus } from "../api/control.js";
 export { LabDownError, LabError, unknownName } from "../api/errors.js";
 export { readParameter } from "../api/fault-text.js";

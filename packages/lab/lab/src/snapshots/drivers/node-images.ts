@@ -24,8 +24,28 @@ export async function saveNodeImages(hosts: string, target: string, snapshot: st
   for (const index of indexes) makeDirectory(dirname(`${target}/${index}`), 0o711);
   await Promise.all([
     writeAllDurably(indexes.map((index) => ({ path: `${target}/${index}`, content: readFileSync(`${hosts}/${index}`) }))),
-    holdTrees(`${hosts}/images`, holderOf(snapshot), treesIn(hosts, hosts)),
+    holdNodeImages(hosts, snapshot),
   ]);
+}
+
+/** No node removes the layers of its present images until `releaseNodeImages`. */
+export const holdNodeImages = (hosts: string, name: string): Promise<void> =>
+  holdTrees(`${hosts}/images`, holderOf(name), treesIn(hosts, hosts));
+
+export interface NodeImage {
+  readonly node: string;
+  readonly id: string;
+  readonly names: readonly string[];
+}
+
+/** Without those that were removed, and stay only for a container. */
+export function readNodeImages(hosts: string): NodeImage[] {
+  return namesIn(hosts).flatMap((node) => {
+    const index = imageIndexOf(`${hosts}/${node}/runtime`);
+    const entries = existsSync(index) ? readStateFile<{ id: string; repoTags: string[]; repoDigests: string[] }[]>(index, "") : [];
+    const images = (entries ?? []).map(({ id, repoTags, repoDigests }) => ({ node, id, names: [...repoTags, ...repoDigests] }));
+    return images.filter(({ names }) => names.length > 0);
+  });
 }
 
 /** A tag may have been replaced since a container started. The kubelet reads this file: see its restored-images.ts. */

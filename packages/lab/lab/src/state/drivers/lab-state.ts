@@ -6,14 +6,14 @@ import { accessSync, constants, existsSync, mkdirSync, readFileSync, realpathSyn
 import { tmpdir } from "node:os";
 import { basename, delimiter, dirname, join, resolve } from "node:path";
 import { attempt } from "@lenj/base";
-import { makeDirectory, writeDurably } from "@lenj/base/durable";
+import { makeDirectory, removeDurably, writeDurably } from "@lenj/base/durable";
 import { quoteIfNeeded } from "../../text/shell.js";
 import type { LabConfig, LabPaths } from "../../topology/config.js";
 import { findConfigProblem } from "../../topology/config-problem.js";
 import { migrateConfig } from "../migrate-config.js";
 import { DamagedLabError, guessConfig, hasLabFiles } from "./damaged-lab.js";
 import { findOriginal } from "./known-labs.js";
-import { hasStoreData, labFileCopy, protectStateDirectory } from "./state-directory.js";
+import { hasStoreData, labFileCopy, protectStateDirectory, untouchedMark } from "./state-directory.js";
 
 export interface Lab {
   readonly config: LabConfig;
@@ -80,6 +80,7 @@ export function findLab(state: string): Lab | undefined {
     throw new Error(
       `Cannot use the lab in ${forkOrigin}: this command belongs to an attempt on its fork. Name no lab or cluster: LENJ_STATE and KUBECONFIG select the fork.`,
     );
+  if (forkOrigin !== undefined && existsSync(`${paths.state}/${untouchedMark}`)) removeDurably(`${paths.state}/${untouchedMark}`);
   const file = `${paths.state}/lab.json`;
   const damaged = (problem: string): Error =>
     new DamagedLabError({ config: readCopy(paths) ?? guessConfig(labIdentity(state), paths), paths }, problem);

@@ -13,9 +13,12 @@ import { asLabRoot } from "../../host/drivers/user-namespace.js";
 import { quoteIfNeeded } from "../../text/shell.js";
 import { ignoreInGit } from "./git-ignore.js";
 
+/** In a scratch fork. A `lenj` command of an attempt removes it, because such a command can change anything. */
+export const untouchedMark = ".lenj-untouched";
+
 /** Each is written under its name with ".tmp" first. */
 const ownFiles = [
-  ...["kubeconfig", "world.pid", ".lenj-tmpdir", "store-founded", "store-revision"],
+  ...["kubeconfig", "world.pid", ".lenj-tmpdir", "store-founded", "store-revision", untouchedMark],
   ...["lab", ".lenj-lab", "faults", "machines", "merged-kubeconfig", "lenj-learn", "lenj-owned"].map((name) => `${name}.json`),
 ];
 const ownEntries = [

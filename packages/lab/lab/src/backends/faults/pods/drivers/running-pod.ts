@@ -40,7 +40,7 @@ export function readPod({ client }: Pick<PodHost, "client">, target: string): Pr
 }
 
 /** Connects for each call: the runtime may have been restarted. */
-function call<Request, Response>(
+export function callRuntime<Request, Response>(
   socket: string,
   method: MethodDefinition<Request, Response>,
   request: NoInfer<Request>,
@@ -88,9 +88,9 @@ export class RunningPod {
     const node = `/proc/${initPid}`;
     const socket = `${node}/root${host.runtimeSocket}`;
     const filter = { id: "", state: { state: PodSandboxState.SANDBOX_READY }, labelSelector: { "io.kubernetes.pod.uid": uidOf(object) } };
-    const [sandbox] = (await call(socket, cri.listPodSandbox, { filter })).items;
+    const [sandbox] = (await callRuntime(socket, cri.listPodSandbox, { filter })).items;
     if (sandbox === undefined) throw new Error("the pod is not running");
-    const { info, status } = await call(socket, cri.podSandboxStatus, { podSandboxId: sandbox.id, verbose: true });
+    const { info, status } = await callRuntime(socket, cri.podSandboxStatus, { podSandboxId: sandbox.id, verbose: true });
     const addresses = [status?.network, ...(status?.network?.additionalIps ?? [])].flatMap((one) => one?.ip || []);
     return new RunningPod(host, object, node, sandbox.id, mainProcessOf(`${node}/root`, info), addresses);
   }
@@ -142,9 +142,9 @@ export class RunningPod {
     const names = this.specsOf(list).map(({ name }) => name);
     const filter = { id: "", podSandboxId: this.sandboxID, state: { state: ContainerState.CONTAINER_RUNNING }, labelSelector: {} };
     const found: RunningContainer[] = [];
-    for (const { id, metadata } of (await call(this.#socket, cri.listContainers, { filter })).containers) {
+    for (const { id, metadata } of (await callRuntime(this.#socket, cri.listContainers, { filter })).containers) {
       if (metadata === undefined || !names.includes(metadata.name)) continue;
-      const { info } = await call(this.#socket, cri.containerStatus, { containerId: id, verbose: true });
+      const { info } = await callRuntime(this.#socket, cri.containerStatus, { containerId: id, verbose: true });
       found.push({ id, name: metadata.name, main: mainProcessOf(`${this.node}/root`, info) });
     }
     return found.filter(({ main }) => main.isAlive);
@@ -153,9 +153,11 @@ export class RunningPod {
   /** The mounts of a container, also of one that has exited. */
   async mountsOf(name: string): Promise<Mount[]> {
     const filter = { id: "", podSandboxId: this.sandboxID, state: undefined, labelSelector: { "io.kubernetes.container.name": name } };
-    const { containers } = await call(this.#socket, cri.listContainers, { filter });
+    const { containers } = await callRuntime(this.#socket, cri.listContainers, { filter });
     const [latest] = containers.sort((one, other) => Number(other.createdAt - one.createdAt));
-    return (latest && (await call(this.#socket, cri.containerStatus, { containerId: latest.id, verbose: false })).status?.mounts) ?? [];
+    return (
+      (latest && (await callRuntime(this.#socket, cri.containerStatus, { containerId: latest.id, verbose: false })).status?.mounts) ?? []
+    );
   }
 
   /** Throws if none is running. */
@@ -168,7 +170,7 @@ export class RunningPod {
   /** The standard output of a command. Rejects unless it exits with 0. */
   async exec(container: string | undefined, command: readonly string[], timeoutSeconds: number): Promise<string> {
     const [{ id }] = await this.requireContainers(container ?? this.firstContainer);
-    const { exitCode, stdout, stderr } = await call(this.#socket, cri.execSync, {
+    const { exitCode, stdout, stderr } = await callRuntime(this.#socket, cri.execSync, {
       containerId: id,
       cmd: [...command],
       timeout: BigInt(timeoutSeconds),
