@@ -1,6 +1,12 @@
 // Allocates IPv4 addresses from a CIDR round-robin, so that a released address is not reused soon.
 import { formatIP, parseIP, parseIPRange } from "@lenj/base";
 
+export interface SavedRange {
+  readonly range: string;
+  readonly taken: readonly number[];
+  readonly next: number;
+}
+
 export class AddressRange {
   readonly #first: number;
   readonly #count: number;
@@ -13,6 +19,17 @@ export class AddressRange {
     this.#first = Number(first) + 2;
     // Neither the network itself, nor its bridge, nor its broadcast address.
     this.#count = Math.max(Number(size) - 3, 0);
+  }
+
+  static restore({ range, taken, next }: SavedRange): AddressRange {
+    const addresses = new AddressRange(range);
+    for (const offset of taken) addresses.#taken.add(offset);
+    addresses.#next = next;
+    return addresses;
+  }
+
+  save(): SavedRange {
+    return { range: this.range, taken: [...this.#taken], next: this.#next };
   }
 
   /** Undefined: all are taken. */

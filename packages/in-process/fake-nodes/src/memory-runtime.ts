@@ -23,7 +23,7 @@ import {
   type RuntimeControl,
   type SandboxRecord,
 } from "@lenj/kubelet";
-import { AddressRange } from "./address-range.js";
+import { AddressRange, type SavedRange } from "./address-range.js";
 import type { Usage } from "./behaviour.js";
 
 export interface Exit {
@@ -50,6 +50,14 @@ interface Container<W> {
   readonly workload: W;
   record: ContainerRecord;
   readonly onEnd: Set<() => void>;
+}
+
+/** What a runtime knows apart from its workloads, as plain data. */
+export interface RuntimeRecords {
+  readonly pods: readonly PodRuntimeState[];
+  readonly images: readonly (readonly [name: string, image: cri.Image])[];
+  readonly addresses: SavedRange | undefined;
+  readonly removedCPUNanoSeconds: number;
 }
 
 const imageBytes = 50_000_000;
@@ -129,6 +137,33 @@ export abstract class MemoryRuntime<W extends Workload = Workload>
     for (const container of this.#containers.values())
       if (container.record.state === "running") this.#end(container, { code: 255, reason: "Unknown", message: "" });
     for (const pod of this.#pods.values()) this.#put({ ...pod, sandboxes: pod.sandboxes.map((sandbox) => ({ ...sandbox, ready: false })) });
+  }
+
+  protected saveRecords(): RuntimeRecords {
+    return {
+      pods: this.all(),
+      images: [...this.#images],
+      addresses: this.#addresses?.save(),
+      removedCPUNanoSeconds: this.#removedCPUNanoSeconds,
+    };
+  }
+
+  /** Fills a new runtime. It starts no workload. */
+  protected restoreRecords(saved: RuntimeRecords, workloadOf: (record: ContainerRecord) => W): void {
+    for (const [name, image] of saved.images) this.#images.set(name, image);
+    this.#addresses = saved.addresses && AddressRange.restore(saved.addresses);
+    this.#removedCPUNanoSeconds = saved.removedCPUNanoSeconds;
+    for (const pod of saved.pods) {
+      this.#put(pod);
+      for (const record of pod.containers.toReversed())
+        this.#containers.set(record.id, { uid: pod.uid, workload: workloadOf(record), record, onEnd: new Set() });
+    }
+  }
+
+  /** Starts the workloads of the restored containers that were running. Their records stay as they are. */
+  resumeContainers(): void {
+    for (const container of this.#containers.values())
+      if (container.record.state === "running") container.workload.start((exit) => this.#end(container, exit));
   }
 
   protected addSandbox(config: Draft<cri.PodSandboxConfig>): SandboxRecord {
@@ -303,7 +338,7 @@ export abstract class MemoryRuntime<W extends Workload = Workload>
     container.record = { ...before, ...change };
     const pod = this.#pods.get(container.uid);
     if (pod !== undefined)
-      this.#put({ ...pod, containers: pod.containers.map((record) => (record === before ? container.record : record)) });
+      this.#put({ ...pod, containers: pod.containers.map((record) => (record.id === before.id ? container.record : record)) });
   }
 
   #put(pod: PodRuntimeState): void {

@@ -5,6 +5,7 @@ import { delay, TaskGroup } from "@lenj/base";
 import type { ExecRequest, RawResponse } from "@lenj/client/raw/transport";
 import { type FakeUsage, factsOf, fakeUsage, type NodeSettings } from "@lenj/fake-nodes/parts";
 import { type Kubelet, summary } from "@lenj/kubelet";
+import { type FileTree, MemoryFiles } from "@lenj/shell/files";
 import type { Command, FileSystem } from "@lenj/shell/process";
 import { execIn } from "./containers/exec.js";
 import { curl, type HTTPSystem, wget } from "./images/http-clients.js";
@@ -12,12 +13,12 @@ import type { Images } from "./images/images.js";
 import { type Component, type ComponentPorts, type ProxySettings, startProxy } from "./network/components.js";
 import { type FetchOptions, fetchHTTP } from "./network/http.js";
 import type { HTTPResponse } from "./network/messages.js";
-import { Netfilter } from "./network/netfilter.js";
+import { Netfilter, type SavedTables } from "./network/netfilter.js";
 import type { Host, Network } from "./network/network.js";
 import { createDisk } from "./node/disk.js";
 import { createKubelet } from "./node/kubelet.js";
 import { respond } from "./node/kubelet-api.js";
-import { VirtualRuntime } from "./node/runtime.js";
+import { type SavedRuntime, VirtualRuntime } from "./node/runtime.js";
 
 export interface VirtualNodeOptions extends Omit<NodeSettings, "addresses"> {
   readonly address: string;
@@ -29,6 +30,13 @@ interface Cluster extends ProxySettings {
   readonly sharedVolumes: FileSystem;
 }
 
+export interface SavedNode {
+  readonly files: FileTree;
+  readonly runtime: SavedRuntime;
+  readonly rules: SavedTables;
+  readonly bootedAtMs: number;
+}
+
 export class VirtualNode {
   readonly name: string;
   readonly runtime: VirtualRuntime;
@@ -37,6 +45,7 @@ export class VirtualNode {
   /** The containers that kill faults keep down. */
   readonly holds = new Set<{ readonly uid: string; readonly names: readonly string[] }>();
   readonly #settings: NodeSettings;
+  readonly #files = new MemoryFiles();
   readonly #host: Host;
   readonly #system: HTTPSystem;
   #kubelet: Kubelet | undefined;
@@ -51,7 +60,7 @@ export class VirtualNode {
     this.#settings = { ...options, addresses: [options.address] };
     this.#host = cluster.network.host(options.address);
     const facts = factsOf(this.#settings);
-    const disk = createDisk(cluster.sharedVolumes, () => this.runtime);
+    const disk = createDisk(this.#files, cluster.sharedVolumes, () => this.runtime);
     this.runtime = new VirtualRuntime(this.#host, disk, cluster.images, { ...facts, system: { ...facts.system, osImage: "Virtual node" } });
     this.#system = { namespace: this.#host.root, files: disk, clock, useCPU: (cpuMs) => delay(clock, cpuMs) };
     this.commands = { nft: this.#nft, curl: curl(this.#system), wget: wget(this.#system) };
@@ -81,6 +90,23 @@ export class VirtualNode {
 
   startProxy(ports: ComponentPorts): Component {
     return startProxy(this.name, this.#host, this.cluster, ports);
+  }
+
+  save(): SavedNode {
+    return {
+      files: this.#files.copyTree(),
+      runtime: this.runtime.save(),
+      rules: this.#host.netfilter.save(),
+      bootedAtMs: this.#bootedAtMs,
+    };
+  }
+
+  restore({ files, runtime, rules, bootedAtMs }: SavedNode): void {
+    this.runtime.restore(runtime);
+    // Last, because a container creates the directories that it mounts.
+    this.#files.replaceTree(files);
+    this.#host.netfilter.restore(rules);
+    this.#bootedAtMs = bootedAtMs;
   }
 
   /** Only the disk survives. */

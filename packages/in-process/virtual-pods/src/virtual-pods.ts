@@ -1,12 +1,12 @@
 // The nodes of a virtual lab, the network between them, and their images.
 import type { Clock, Random } from "@lenj/base";
 import type { Fault } from "@lenj/faults";
-import { MemoryFiles } from "@lenj/shell/files";
+import { type FileTree, MemoryFiles } from "@lenj/shell/files";
 import { injectPodFault } from "./faults.js";
 import { Images } from "./images/images.js";
 import { type Component, type ComponentPorts, type ProxySettings, startDNS } from "./network/components.js";
 import { type Link, Network } from "./network/network.js";
-import { VirtualNode, type VirtualNodeOptions } from "./virtual-node.js";
+import { type SavedNode, VirtualNode, type VirtualNodeOptions } from "./virtual-node.js";
 
 export { podFaultTypes } from "./faults.js";
 
@@ -15,6 +15,15 @@ export interface VirtualPodsOptions extends ProxySettings {
   readonly random: Random;
   /** Default: every packet takes 0.2 ms. */
   readonly link?: Link;
+}
+
+/** Plain data. It has no faults. */
+export interface SavedPods {
+  readonly images: readonly (readonly [name: string, source: string])[];
+  readonly sharedVolumes: FileTree;
+  readonly nodes: readonly SavedNode[];
+  /** The pods, as NAMESPACE/NAME, with a process that cannot be continued, such as a script. */
+  readonly interrupted: readonly string[];
 }
 
 export class VirtualPods {
@@ -42,6 +51,29 @@ export class VirtualPods {
   /** Pods reach it through the Service kube-dns, which the caller creates. */
   startDNS(address: string, ports: ComponentPorts): Component {
     return startDNS(this.#network.host(address), ports);
+  }
+
+  /** Changes nothing. Undefined in the instant in which a container starts or exits. */
+  save(): SavedPods | undefined {
+    const running = this.#nodes.flatMap(({ runtime }) => runtime.running);
+    if (running.some(({ container }) => !container.main.isRunning)) return undefined;
+    return {
+      images: [...this.images.defined],
+      sharedVolumes: this.#sharedVolumes.copyTree(),
+      nodes: this.#nodes.map((node) => node.save()),
+      interrupted: [...new Set(running.flatMap(({ pod, container }) => (container.main.isSavedWhole ? [] : pod)))].sort(),
+    };
+  }
+
+  /** Needs the same nodes, unused. The containers run once `resumeContainers` is called. */
+  restore({ images, sharedVolumes, nodes }: SavedPods): void {
+    for (const [name, source] of images) this.images.define(name, source);
+    for (const [index, node] of this.#nodes.entries()) node.restore(nodes[index] as SavedNode);
+    this.#sharedVolumes.replaceTree(sharedVolumes);
+  }
+
+  resumeContainers(): void {
+    for (const { runtime } of this.#nodes) runtime.resumeContainers();
   }
 
   /** Returns the function that clears the fault. */

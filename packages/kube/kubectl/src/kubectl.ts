@@ -29,6 +29,8 @@ export interface KubectlOptions {
 }
 
 export interface Kubectl extends Command {
+  /** The one in memory, which `kubectl config` changes. */
+  readonly config: Kubeconfig;
   /** The default namespace. */
   namespace(): string;
   /** Candidates for the last of the words after "kubectl". Reads types and names through `transport`, by default the command's own. */
@@ -44,6 +46,7 @@ export function createKubectl({
 }: KubectlOptions): Kubectl {
   const session: Session = { transport, edit, forwardPort, config: new Kubeconfig(connection, namespace) };
   return Object.assign((io: Process) => run(session, io), {
+    config: session.config,
     namespace: () => session.config.namespaceOf(),
     complete: (words: readonly string[], source = transport) => complete(subcommands, { ...session, transport: source }, words),
   });

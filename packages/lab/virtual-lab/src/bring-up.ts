@@ -20,15 +20,20 @@ export async function startProcesses(servers: APIServers): Promise<void> {
   };
   try {
     start(stores.map((store) => store.process));
-    await waitFor(servers, "the store to elect a leader", () => stores.some((store) => store.status()?.role === "leader"));
-    for (const server of servers.processes) {
-      server.start();
-      await waitFor(servers, `${server.name} to be ready`, () => server.isResponsive);
-    }
+    await startAPIServers(servers, start);
     const client = new APILink(supervisor.own, servers).clientOf({ ...administrator, agent: "lenj" });
     await Promise.all(clusterObjects().map((object) => ensureObject(client, object)));
   } finally {
     start(supervisor.processes);
+  }
+}
+
+/** The store has been started. A server that `start` leaves down or paused is not awaited. */
+export async function startAPIServers(servers: APIServers, start: (processes: readonly LabProcess[]) => void): Promise<void> {
+  await waitFor(servers, "the store to elect a leader", () => servers.stores.some((store) => store.status()?.role === "leader"));
+  for (const server of servers.processes) {
+    start([server]);
+    await waitFor(servers, `${server.name} to be ready`, () => server.isResponsive || server.isKeptDown || server.isPaused);
   }
 }
 
@@ -44,7 +49,7 @@ export async function bringUp(servers: APIServers, mirror: Mirror): Promise<void
   servers.supervisor.events.add({ code: "lab-ready", subject: "lab", text: "is ready" });
 }
 
-async function waitFor({ supervisor }: APIServers, what: string, isDone: () => boolean): Promise<void> {
+export async function waitFor({ supervisor }: APIServers, what: string, isDone: () => boolean): Promise<void> {
   for (let waitedMs = 0; !isDone(); waitedMs += pollMs) {
     if (waitedMs >= stepTimeoutMs) {
       const problems = supervisor.processes.flatMap(({ log }) => log.lines.findLast((line) => !line.includes('"level":"info"')) ?? []);

@@ -10,7 +10,7 @@ import { certificate } from "@lenj/virtual-world";
 import { APILink } from "./api/api-link.js";
 import type { APIServers } from "./api/api-servers.js";
 import type { Program, ProgramPorts } from "./kernel/lab-process.js";
-import { createNotary } from "./pki/notary.js";
+import { type Authority, createNotary } from "./pki/notary.js";
 
 type Start = (ports: ProgramPorts & { readonly client: ApiClient }, link: APILink) => Program;
 
@@ -28,10 +28,15 @@ const serviceAccount = (name: string, component: string): InProcessUser => ({
   groups: ["system:serviceaccounts", "system:serviceaccounts:kube-system"],
   agent: componentAgent(component),
 });
-const candidateOf = ({ incarnation, random }: ProgramPorts): string => `${incarnation.host}_${encodeHex(random.bytes(16))}`;
 
-export function addComponents(servers: APIServers): void {
+/** The first start of a process takes its identity from `leaseHolders`, if it is there, so that it need not wait for its own lease. */
+export function addComponents(servers: APIServers, authority: Authority, leaseHolders: Map<string, string>): void {
   const { supervisor, nodes } = servers;
+  const candidateOf = (lease: string, { incarnation, random }: ProgramPorts): string => {
+    const holder = leaseHolders.get(lease);
+    leaseHolders.delete(lease);
+    return holder ?? `${incarnation.host}_${encodeHex(random.bytes(16))}`;
+  };
   const add = (name: string, kind: ProcessKind, address: string, user: InProcessUser, start: Start): void => {
     const boot = (ports: ProgramPorts): Program => {
       const link = new APILink(ports.incarnation, servers);
@@ -39,13 +44,18 @@ export function addComponents(servers: APIServers): void {
     };
     supervisor.add({ name, kind, boot }, address);
   };
-  const notary = createNotary(supervisor);
+  const notary = createNotary(supervisor, authority);
   add("controller-manager-1", "controller-manager", controllerManagerAddress, systemUser("kube-controller-manager"), (ports, link) => {
     const clientOf = (account: string): ApiClient => link.clientOf(serviceAccount(account, "kube-controller-manager"));
     const external = <T>(work: Promise<T>): Promise<T> => supervisor.loop.external(ports.clock, work);
-    return startControllers({ ...ports, external, clientOf, notary, discovery: link, config: controllerConfig }, candidateOf(ports));
+    return startControllers(
+      { ...ports, external, clientOf, notary, discovery: link, config: controllerConfig },
+      candidateOf("kube-controller-manager", ports),
+    );
   });
-  add("scheduler-1", "scheduler", schedulerAddress, systemUser("kube-scheduler"), (ports) => startScheduler(ports, candidateOf(ports)));
+  add("scheduler-1", "scheduler", schedulerAddress, systemUser("kube-scheduler"), (ports) =>
+    startScheduler(ports, candidateOf("kube-scheduler", ports)),
+  );
   add("dns-1", "dns", dnsAddress(1), serviceAccount("coredns", "lenj-dns"), (ports) => nodes.pods.startDNS(dnsAddress(1), ports));
   for (const [index, [name, node]] of [...nodes.byName].entries()) {
     const user = { name: `system:node:${name}`, groups: ["system:nodes"], agent: componentAgent("kubelet") };

@@ -7,6 +7,7 @@ import type { LabClient } from "@lenj/lab";
 import type { VirtualNode } from "@lenj/virtual-pods/virtual-node";
 import type { VirtualPods } from "@lenj/virtual-pods/virtual-pods";
 import type { MemberObserver } from "@lenj/virtual-world/store";
+import type { LabCheckpoint } from "./checkpoint/checkpoint.js";
 
 /** An administrator's connections. */
 export interface LabAccess {
@@ -26,6 +27,10 @@ export interface VirtualLabOptions {
   readonly evictionAfterSeconds?: number | undefined;
   /** The source of more images, by name. */
   readonly images?: Readonly<Record<string, string>> | undefined;
+  /** Called before any JavaScript of the user's is compiled. It throws to refuse the script. */
+  readonly beforeCompile?: ((source: string) => void) | undefined;
+  /** Continues a lab that had the same options, in the same build of Lenj. */
+  readonly checkpoint?: LabCheckpoint | undefined;
   /** For tests: checks Raft's invariants. Its memory grows with the log. */
   readonly raftChecker?: MemberObserver;
 }
@@ -44,6 +49,8 @@ export interface VirtualLab {
   readonly clock: Clock;
   /** The number of events that have run. */
   readonly steps: number;
+  /** The number of writes to the store since this lab started, apart from those to Leases. */
+  readonly changeCount: number;
   /** Its calls are part of the simulation: they need virtual time, suffer faults and change the trace. */
   readonly user: UserAccess;
   /** Read-only. Its calls complete while time stands still, and never change the trace. */
@@ -65,6 +72,8 @@ export interface VirtualLab {
   onPullFailure(listener: (image: string) => void): void;
   /** Sends an HTTP request into the cluster, from the node with the fewest faults. */
   readonly fetch: VirtualNode["fetch"];
+  /** Call it between runs. It does not change the trace. Undefined if the lab could not be restored to its present state. */
+  checkpoint(): LabCheckpoint | undefined;
   traceHash(): string;
   close(): Promise<void>;
 }

@@ -8,37 +8,45 @@ import { recordStatusChanges, recordWrites, watchPullFailures } from "./backend/
 import { Supervisor } from "./backend/supervisor.js";
 import { restoreBackup } from "./backup.js";
 import { bringUp } from "./bring-up.js";
+import { saveCheckpoint } from "./checkpoint/checkpoint.js";
+import { restoreCheckpoint } from "./checkpoint/restore.js";
 import { addComponents } from "./components.js";
 import { Incarnation } from "./kernel/incarnation.js";
 import { LabLoop } from "./kernel/lab-loop.js";
 import { Nodes } from "./nodes.js";
 import { createObserver } from "./observer.js";
-import { Mirror } from "./store/mirror.js";
+import { keyRoot, Mirror } from "./store/mirror.js";
 import { connectStore, saveBackup } from "./store/store-client.js";
 import { createStoreHosts } from "./store/store-host.js";
 import type { VirtualLab, VirtualLabOptions } from "./types.js";
 
-/** Resolves when the nodes are Ready. */
+/** Resolves when the nodes are Ready. With a checkpoint, it resolves when all processes have started, and rejects if they cannot. */
 export async function startVirtualLab(options: VirtualLabOptions): Promise<VirtualLab> {
-  const loop = new LabLoop(checkInteger("seed", options.seed, 0, 2 ** 32 - 1));
-  const supervisor = new Supervisor(loop);
+  const { checkpoint } = options;
+  const seed = checkInteger("seed", options.seed, 0, 2 ** 32 - 1);
+  const loop = checkpoint === undefined ? new LabLoop(seed) : LabLoop.following(checkpoint);
+  const supervisor = new Supervisor(loop, checkpoint?.events);
   const mirror = new Mirror();
   const stores = createStoreHosts({ supervisor, mirror, checker: options.raftChecker });
   const nodes = new Nodes(supervisor, checkInteger("nodes", options.nodes ?? 3, 1, 250));
   const servers = new APIServers(supervisor, stores, nodes, {
-    seed: options.seed,
+    seed,
     apiServers: checkInteger("apiServers", options.apiServers ?? 1, 1, 5),
     evictionAfterSeconds: checkInteger("evictionAfterSeconds", options.evictionAfterSeconds ?? 300, 0, 2 ** 31 - 1),
   });
-  addComponents(servers);
+  const authority = { ...checkpoint?.authority };
+  addComponents(servers, authority, new Map(checkpoint?.leaseHolders));
+  nodes.pods.images.beforeCompile = options.beforeCompile;
   for (const [name, source] of Object.entries(options.images ?? {})) nodes.pods.images.define(name, source);
   mirror.listeners.add(({ key, value }) => loop.traceWrite(key, value));
   recordWrites(supervisor, mirror);
   const lab = new LabService(createBackend(servers, mirror), { clock: supervisor.own.clock, events: supervisor.events });
-  await loop.finish(bringUp(servers, mirror));
+  await loop.finish(checkpoint === undefined ? bringUp(servers, mirror) : restoreCheckpoint(checkpoint, servers, lab));
   void recordStatusChanges(supervisor, lab);
   await loop.run(loop.nowMs);
 
+  let changeCount = 0;
+  mirror.listeners.add(({ key }) => void (changeCount += Number(!key.startsWith(`${keyRoot}leases/`))));
   const user = new Incarnation(loop, "user");
   const link = new APILink(user, servers);
   const observer = createObserver(servers, mirror, lab);
@@ -46,6 +54,9 @@ export async function startVirtualLab(options: VirtualLabOptions): Promise<Virtu
     clock: user.clock,
     get steps() {
       return loop.eventsRun;
+    },
+    get changeCount() {
+      return changeCount;
     },
     get lastEvent() {
       return loop.lastEvent;
@@ -67,6 +78,7 @@ export async function startVirtualLab(options: VirtualLabOptions): Promise<Virtu
     skipTo: (timeMs) => loop.skipTo(timeMs),
     finish: (work, timeoutMs) => loop.finish(work, timeoutMs),
     logs: (name) => [...supervisor.process(name).log.lines],
+    checkpoint: () => saveCheckpoint(servers, mirror, lab, authority),
     traceHash: () => loop.traceHash(),
     close: async () => {
       loop.close();

@@ -41,8 +41,14 @@ const fileLengthMax = 64 * 1024 * 1024;
 
 type Directory = Map<string, Directory | string>;
 
+/** The entries of a directory by name: the text of a file, or another directory. */
+export type FileTree = ReadonlyMap<string, FileTree | string>;
+
+const copyOf = (tree: FileTree): Directory =>
+  new Map([...tree].map(([name, entry]) => [name, typeof entry === "string" ? entry : copyOf(entry)]));
+
 export class MemoryFiles implements FileSystem {
-  readonly #root: Directory = new Map();
+  #root: Directory = new Map();
 
   /** `initial` has the text of each file by its absolute path. */
   constructor(initial: Readonly<Record<string, string>> = {}) {
@@ -50,6 +56,14 @@ export class MemoryFiles implements FileSystem {
       this.createDirectory(resolvePath(path, ".."));
       this.write(path, text);
     }
+  }
+
+  copyTree(): FileTree {
+    return copyOf(this.#root);
+  }
+
+  replaceTree(tree: FileTree): void {
+    this.#root = copyOf(tree);
   }
 
   typeOf(path: string): "file" | "directory" | undefined {

@@ -1,7 +1,7 @@
 // A shell whose variables and working directory last from one script to the next.
 import { execute, exitCodeOf } from "./language/interpreter.js";
 import { parseScript } from "./language/parser.js";
-import { Jump, type ShellState } from "./language/state.js";
+import { copyState, Jump, type ShellState } from "./language/state.js";
 import { IncompleteScriptError } from "./language/syntax.js";
 import { LineReader } from "./pipe.js";
 import { inputOf, type Process } from "./process.js";
@@ -12,6 +12,9 @@ export interface ShellOptions extends Pick<Process, "files" | "commands" | "cloc
 }
 
 export type Streams = Pick<Process, "stdout" | "stderr" | "signal" | "terminal" | "onTerminate"> & Partial<Pick<Process, "stdin">>;
+
+/** What a subshell inherits: variables, aliases, options and the working directory. It is plain data. */
+export type ShellEnvironment = Readonly<ShellState>;
 
 const interruptedCode = 130;
 
@@ -40,6 +43,18 @@ export class Shell {
 
   get aliases(): ReadonlyMap<string, string> {
     return this.#state.aliases;
+  }
+
+  get hasRunningJobs(): boolean {
+    return [...this.#state.jobs.values()].some(({ signal }) => !signal.aborted);
+  }
+
+  copyEnvironment(): ShellEnvironment {
+    return copyState(this.#state);
+  }
+
+  replaceEnvironment(environment: ShellEnvironment): void {
+    Object.assign(this.#state, copyState(environment));
   }
 
   /** Resolves with the exit code, which is 130 if the signal aborted. Background jobs run until the signal aborts. */

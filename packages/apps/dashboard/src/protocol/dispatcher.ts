@@ -27,6 +27,7 @@ export function handle<C extends Channel, Params, Result, Item, Input>(
 
 interface RunningCall {
   readonly channel: Channel;
+  readonly name: string;
   readonly stop: AbortController;
   onInput?: (input: never) => void;
 }
@@ -38,6 +39,11 @@ export class Dispatcher {
     readonly handlers: readonly Handler[],
     readonly send: (reply: Reply) => void,
   ) {}
+
+  /** The names of the calls that have not ended. */
+  get runningNames(): string[] {
+    return [...this.#running.values()].map(({ name }) => name);
+  }
 
   receive(request: Request): void {
     const running = this.#running.get(request.id);
@@ -52,7 +58,7 @@ export class Dispatcher {
   }
 
   async #run({ channel, id, name, params }: Request & { type: "call" }): Promise<void> {
-    const call: RunningCall = { channel, stop: new AbortController() };
+    const call: RunningCall = { channel, name, stop: new AbortController() };
     const { signal } = call.stop;
     const reply = (message: Reply): void => (signal.aborted ? undefined : this.send(message));
     this.#running.set(id, call);

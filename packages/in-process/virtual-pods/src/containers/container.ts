@@ -9,7 +9,7 @@ import { decodeLossless } from "@lenj/base/bytes";
 import type { Exit, Workload } from "@lenj/fake-nodes/parts";
 import { annotations, type cri, type Draft } from "@lenj/kubelet";
 import { childController, untilAborted } from "@lenj/shell/cancellation";
-import { resolvePath } from "@lenj/shell/files";
+import { type FileTree, type MemoryFiles, resolvePath } from "@lenj/shell/files";
 import { Pipe } from "@lenj/shell/pipe";
 import { inputOf, type Process } from "@lenj/shell/process";
 import { spawn } from "@lenj/shell/spawn";
@@ -17,8 +17,9 @@ import { type Image, mebibyte, type System } from "../images/image.js";
 import { type Handler, NetworkError } from "../network/messages.js";
 import type { NetworkNamespace } from "../network/network.js";
 import { ContainerClock } from "./container-clock.js";
-import { CPU } from "./cpu.js";
-import { ContainerLog } from "./log.js";
+import { CPU, type CPUPeriod } from "./cpu.js";
+import { ContainerLog, type SavedLog } from "./log.js";
+import { MainProgram, type SavedProgram } from "./main-program.js";
 import type { MountedFiles } from "./mounts.js";
 import type { ProcessTable } from "./processes.js";
 
@@ -27,10 +28,20 @@ export interface ContainerOptions {
   readonly image: Image;
   readonly namespace: NetworkNamespace;
   readonly files: MountedFiles;
+  /** The part of `files` that is not mounted. */
+  readonly root: MemoryFiles;
   readonly processes: ProcessTable;
   readonly hostname: string;
   /** The limits of a container that has none. */
   readonly node: { readonly milliCPU: number; readonly memoryBytes: number };
+}
+
+export interface SavedContainer extends Pick<ContainerOptions, "config"> {
+  readonly root: FileTree;
+  readonly log: SavedLog;
+  readonly cpu: readonly CPUPeriod[];
+  readonly resources: Draft<cri.LinuxContainerResources> | undefined;
+  readonly program: SavedProgram | undefined;
 }
 
 export type Streams = Pick<Process, "stdin" | "stdout" | "stderr" | "terminal" | "onTerminate">;
@@ -48,12 +59,15 @@ export class Container implements Workload, System {
   readonly imageName: string;
   readonly user: System["user"];
   readonly log: ContainerLog;
+  readonly main = new MainProgram();
   /** Its timers also fire while the container is paused. */
   readonly #kernelClock: ContainerClock;
   readonly #cpu: CPU;
   readonly #inherited: Pick<Process, "env" | "cwd" | "files" | "clock" | "commands">;
   /** Of processes and listeners. */
   readonly #running = new Set<AbortController>();
+  #resources: SavedContainer["resources"];
+  #savedProgram: SavedProgram | undefined;
   #memoryBytes = mebibyte / 2;
   #memoryBytesMax = 0;
   #onTerminate: (() => void) | undefined;
@@ -82,7 +96,7 @@ export class Container implements Workload, System {
       cwd: workingDirOf(config, image),
       files,
       clock: this.clock,
-      commands: processes.track(image.commands(this), this.user.uid),
+      commands: this.main.track(processes.track(image.commands(this), this.user.uid)),
     };
   }
 
@@ -94,22 +108,52 @@ export class Container implements Workload, System {
     return this.#cpu.usedMs * 1e6;
   }
 
+  save(): SavedContainer {
+    const { config, root } = this.options;
+    return {
+      config,
+      root: root.copyTree(),
+      log: this.log.save(),
+      cpu: this.#cpu.save(),
+      resources: this.#resources,
+      program: this.main.save(),
+    };
+  }
+
+  /** Call it before `start`. */
+  restore({ root, log, cpu, resources, program }: SavedContainer): void {
+    this.options.root.replaceTree(root);
+    this.log.restore(log);
+    this.#cpu.restore(cpu);
+    this.#resources = resources;
+    this.#savedProgram = program;
+  }
+
+  memoryOf<Memory extends object>(caller: Process, initial: Memory): Memory {
+    return this.main.memoryOf(caller, initial);
+  }
+
   start(onExit: (exit: Exit) => void): void {
     const { config, image } = this.options;
     const { command = [], args = [] } = config;
     const argv =
       command.length > 0 ? [...command, ...args] : [...(image.entrypoint ?? []), ...(args.length > 0 ? args : (image.cmd ?? []))];
     this.#onExit = onExit;
-    this.resize(config.linux?.resources ?? {});
+    this.resize(this.#resources ?? config.linux?.resources ?? {});
+    const killer = new AbortController();
+    const saved = this.#savedProgram;
+    const streams: Streams = {
+      ...(saved && { env: saved.env, cwd: saved.cwd }),
+      stdin: config.stdin ? new Pipe() : inputOf(""),
+      stdout: (text) => this.log.write("stdout", text),
+      stderr: (text) => this.log.write("stderr", text),
+      onTerminate: (handler) => {
+        this.#onTerminate = handler;
+      },
+    };
+    this.main.onStart({ ...streams, signal: killer.signal }, saved);
     try {
-      void this.exec(argv, {
-        stdin: config.stdin ? new Pipe() : inputOf(""),
-        stdout: (text) => this.log.write("stdout", text),
-        stderr: (text) => this.log.write("stderr", text),
-        onTerminate: (handler) => {
-          this.#onTerminate = handler;
-        },
-      }).then((code) => this.#exitAfter(0, code));
+      void this.exec(saved?.argv ?? argv, streams, killer).then((code) => this.#exitAfter(0, code));
     } catch (error) {
       onExit({ code: 128, reason: "StartError", message: (error as Error).message });
       throw error;
@@ -146,7 +190,9 @@ export class Container implements Workload, System {
     for (const each of this.#running) each.abort();
   }
 
-  resize({ cpuQuota, cpuPeriod, memoryLimitInBytes }: Draft<cri.LinuxContainerResources>): void {
+  resize(resources: Draft<cri.LinuxContainerResources>): void {
+    const { cpuQuota, cpuPeriod, memoryLimitInBytes } = resources;
+    this.#resources = resources;
     const { milliCPU, memoryBytes } = this.options.node;
     this.#cpu.setLimit(Math.min(Number(cpuQuota) / Number(cpuPeriod) || Infinity, milliCPU / 1000));
     this.#memoryBytesMax = Number(memoryLimitInBytes) || memoryBytes;

@@ -5,9 +5,11 @@ import type { Clock } from "@lenj/base";
 
 const averageOverMs = 10_000;
 
+export type CPUPeriod = Readonly<Record<"startMs" | "usedMs" | "idleCores" | "busyCores" | "busyUntilMs", number>>;
+
 export class CPU {
   /** Oldest first. Each holds until the next. */
-  readonly #periods = [{ startMs: 0, usedMs: 0, idleCores: 0, busyCores: 0, busyUntilMs: 0 }];
+  #periods: CPUPeriod[] = [{ startMs: 0, usedMs: 0, idleCores: 0, busyCores: 0, busyUntilMs: 0 }];
   #limitCores = 0;
   #loadMillicores = 0;
   #busyUntilMs = 0;
@@ -20,6 +22,15 @@ export class CPU {
 
   get millicores(): number {
     return Math.round(((this.usedMs - this.#usedMsAt(this.clock.monotonicMs() - averageOverMs)) / averageOverMs) * 1000);
+  }
+
+  /** The usage so far, without the loads. */
+  save(): readonly CPUPeriod[] {
+    return [...this.#periods];
+  }
+
+  restore(periods: readonly CPUPeriod[]): void {
+    this.#periods = [...periods];
   }
 
   setLimit(cores: number): void {

@@ -12,6 +12,12 @@ interface Line {
   readonly text: string;
 }
 
+export interface SavedLog {
+  readonly lines: readonly Line[];
+  readonly unfinished: Readonly<Record<Stream, string>>;
+  readonly isClosed: boolean;
+}
+
 /** Above this many characters, the older half of the lines is dropped. */
 const sizeMax = 500_000;
 /** A longer line is logged before its end, as CRI runtimes do. */
@@ -28,6 +34,19 @@ export class ContainerLog {
   #isClosed = false;
 
   constructor(readonly clock: Clock) {}
+
+  save(): SavedLog {
+    return { lines: [...this.#lines], unfinished: { ...this.#unfinished }, isClosed: this.#isClosed };
+  }
+
+  restore({ lines, unfinished, isClosed }: SavedLog): void {
+    for (const line of lines) {
+      this.#lines.push(line);
+      this.#size += line.text.length;
+    }
+    Object.assign(this.#unfinished, unfinished);
+    this.#isClosed = isClosed;
+  }
 
   write(stream: Stream, text: string): void {
     if (this.#isClosed) return;

@@ -1,5 +1,5 @@
 import type { Random } from "@lenj/base";
-import type { Command } from "@lenj/shell/process";
+import type { Command, Process } from "@lenj/shell/process";
 import type { MountedFiles } from "../containers/mounts.js";
 import type { ProcessTable } from "../containers/processes.js";
 import type { Client } from "../network/dns.js";
@@ -19,6 +19,11 @@ export interface System extends Client {
   useCPU(cpuMs: number): Promise<void>;
   /** Uses CPU time and memory until the result is called. */
   hold(load: { readonly millicores?: number; readonly memoryBytes?: number }): () => void;
+  /**
+   * The state of a program, as plain data that it changes in place. After a checkpoint, a container's first process is called again and
+   * gets its earlier state. Calls with different fields share one object.
+   */
+  memoryOf<Memory extends object>(caller: Process, initial: Memory): Memory;
   /** Sends SIGTERM to the container's first process. */
   terminate(): void;
 }

@@ -11,7 +11,13 @@ import { httpdImage, httpEchoImage, nginxImage } from "./web-servers.js";
 
 const pause: Image = {
   entrypoint: ["/pause"],
-  commands: () => ({ "/pause": ({ onTerminate }) => new Promise((resolve) => onTerminate?.(() => resolve(0))) }),
+  commands: (system) => ({
+    "/pause": (caller) => {
+      // It has no state, so a checkpoint can continue it.
+      system.memoryOf(caller, {});
+      return new Promise((resolve) => caller.onTerminate?.(() => resolve(0)));
+    },
+  }),
 };
 
 const busybox: Image = { cmd: ["sh"], commands: publicTools };
@@ -65,6 +71,9 @@ export class Images {
   /** Called before any user's JavaScript is compiled, by `define` or by `node` in a container. It throws to refuse the script. */
   beforeCompile: ((source: string) => void) | undefined;
 
+  /** The sources of the user's images, by name. */
+  readonly defined = new Map<string, string>();
+
   readonly #compile: Compiler = (source) => {
     this.beforeCompile?.(source);
     return compileScript(source);
@@ -94,6 +103,7 @@ export class Images {
   define(name: string, source: string): void {
     try {
       this.#compile(source);
+      this.defined.set(canonical(name), source);
       this.#images.set(canonical(name), {
         entrypoint: ["node", scriptPath],
         workingDir: "/app",

@@ -37,7 +37,7 @@ function execute(values: Map<string, string>, [name = "", key = "", ...rest]: re
 const server =
   (system: System): Command =>
   (caller) => {
-    const values = new Map<string, string>();
+    const { values } = system.memoryOf(caller, { values: new Map<string, string>() });
     const port = Number(/--port (\d+)/.exec(caller.args.join(" "))?.[1] ?? defaultPort);
     return serve(system, caller, "Redis", "strings from memory", port, (request) => {
       if (request.method !== method) throw new Error("not a Redis client");

@@ -10,7 +10,10 @@ import { mebibyte, type System } from "./image.js";
 export function serve(system: System, caller: Process, name: string, what: string, port: number, handler: Handler): Promise<number> {
   const close = system.listen(port, handler, caller.signal);
   system.hold({ memoryBytes: 3 * mebibyte });
-  caller.stderr(`This ${name} is simulated: it serves ${what} on port ${port}, and ignores all other configuration.\n`);
+  const memory = system.memoryOf(caller, { isStarted: false });
+  if (!memory.isStarted)
+    caller.stderr(`This ${name} is simulated: it serves ${what} on port ${port}, and ignores all other configuration.\n`);
+  memory.isStarted = true;
   return new Promise((resolve) => caller.onTerminate?.(() => resolve(close().then(() => 0))));
 }
 

@@ -1,8 +1,10 @@
 // The commands of every image that has a shell.
+import type { Clock } from "@lenj/base";
 import { utf8Length } from "@lenj/base/bytes";
 import { standardCommands } from "@lenj/shell/commands";
 import { resolvePath } from "@lenj/shell/files";
 import type { Command } from "@lenj/shell/process";
+import { sleep } from "@lenj/shell/utilities/control";
 import { bash } from "@lenj/shell/utilities/sh";
 import { utility } from "@lenj/shell/utilities/utility";
 import { curl, wget } from "./http-clients.js";
@@ -16,6 +18,20 @@ const refuse =
     throw new Error(reason);
   };
 const noPackages = refuse("simulated images have no packages, but they include curl, wget, nc, nslookup and dig");
+
+/** After a checkpoint, it waits only for the rest of its time. */
+const resumableSleep =
+  (system: System): Command =>
+  (caller) => {
+    const { clock } = caller;
+    let sleptMs = clock.monotonicMs() - system.memoryOf(caller, { startMs: clock.monotonicMs() }).startMs;
+    const after: Clock["after"] = (delayMs, run) => {
+      const skippedMs = Math.min(delayMs, sleptMs);
+      sleptMs -= skippedMs;
+      return clock.after(delayMs - skippedMs, run);
+    };
+    return sleep({ ...caller, clock: { monotonicMs: () => clock.monotonicMs(), wallMs: () => clock.wallMs(), after } });
+  };
 
 /** Those of the stand-ins for public images. */
 export const publicTools = (system: System): Record<string, Command> => ({
@@ -33,6 +49,7 @@ export function tools(system: System): Record<string, Command> {
   return {
     ...standardCommands,
     ...inspectionTools(system),
+    sleep: resumableSleep(system),
     nc: nc(system),
     wget: wget(system),
     nslookup: nslookup(system),

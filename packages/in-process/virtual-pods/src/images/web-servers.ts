@@ -39,8 +39,11 @@ const nginx =
     const config = [configPath, ...files.list(configDirectory).map((name) => `${configDirectory}/${name}`)]
       .map((path) => (path.endsWith(".conf") && files.typeOf(path) === "file" ? files.read(path).replace(/#.*/g, "") : ""))
       .join("\n");
-    const port = Number(/\blisten\s+(?:\S*:)?(\d+)/.exec(config)?.[1] ?? 80);
-    return serveFiles(system, caller, "nginx", /\broot\s+([^\s;]+)/.exec(config)?.[1] ?? nginxRoot, port);
+    const { port, root } = system.memoryOf(caller, {
+      port: Number(/\blisten\s+(?:\S*:)?(\d+)/.exec(config)?.[1] ?? 80),
+      root: /\broot\s+([^\s;]+)/.exec(config)?.[1] ?? nginxRoot,
+    });
+    return serveFiles(system, caller, "nginx", root, port);
   };
 
 export const httpdImage: Image = {

@@ -28,24 +28,25 @@ export const node =
     const source = first === "-e" || first === "--eval" ? (args.shift() ?? "") : caller.files.read(path);
     const release = system.hold({ memoryBytes: 12 * mebibyte });
     try {
-      await system.useCPU(startCPUMs);
+      if (path !== serverPath || !system.memoryOf(caller, { isStarted: false }).isStarted) await system.useCPU(startCPUMs);
       return await (path === serverPath ? serve(system, caller) : runScript(compile(source), system, { ...caller, args }));
     } finally {
       release();
     }
   };
 
-function serve(system: System, { env, files, stdout, signal, onTerminate }: Process): Promise<number> {
+function serve(system: System, caller: Process): Promise<number> {
+  const { env, files, stdout, signal, onTerminate } = caller;
   const { PORT: port = "8080", VERSION: version = "1", POD_NAME: pod = env["HOSTNAME"], NODE_NAME: node = "unknown" } = env;
   const ok = textResponse(200, "ok\n");
-  let isHealthy = true;
-  let releaseMemory = (): void => {};
+  const memory = system.memoryOf(caller, { isStarted: false, isHealthy: true, heldBytes: 0 });
+  let releaseMemory = system.hold({ memoryBytes: memory.heldBytes });
   let exit: (code: number) => void;
 
   async function handle({ method, url, headers, from: address }: HTTPRequest): Promise<HTTPResponse> {
     const { pathname: path } = new URL(`http://pod${url}`);
     const from = `::ffff:${address}`;
-    if (path === "/healthz") return isHealthy ? ok : textResponse(503, "unhealthy\n");
+    if (path === "/healthz") return memory.isHealthy ? ok : textResponse(503, "unhealthy\n");
     if (path === "/json") return textResponse(200, JSON.stringify({ pod, node, version, from, headers }), "application/json");
     if (path.startsWith("/env/")) return textResponse(200, `${env[path.slice(5)] ?? ""}\n`);
     if (path.startsWith("/file/")) {
@@ -59,11 +60,12 @@ function serve(system: System, { env, files, stdout, signal, onTerminate }: Proc
       exit(Number(path.slice(6)) & 255);
       return textResponse(200, "bye\n");
     }
-    if (method === "POST" && (path === "/unhealthy" || path === "/healthy")) isHealthy = path === "/healthy";
+    if (method === "POST" && (path === "/unhealthy" || path === "/healthy")) memory.isHealthy = path === "/healthy";
     else if (/^\/cpu\/\d{1,4}$/.test(path)) await system.useCPU(Number(path.slice(5)));
     else if (method === "POST" && /^\/memory\/\d{1,4}$/.test(path)) {
       releaseMemory();
-      releaseMemory = system.hold({ memoryBytes: Number(path.slice(8)) * mebibyte });
+      memory.heldBytes = Number(path.slice(8)) * mebibyte;
+      releaseMemory = system.hold({ memoryBytes: memory.heldBytes });
     } else {
       stdout(`${method} ${path} from ${from}\n`);
       return textResponse(200, `Hello from ${pod} on ${node}, version ${version}\n`);
@@ -72,7 +74,8 @@ function serve(system: System, { env, files, stdout, signal, onTerminate }: Proc
   }
 
   const close = system.listen(Number(port), handle, signal);
-  stdout(`Listening on ${port}, version ${version}\n`);
+  if (!memory.isStarted) stdout(`Listening on ${port}, version ${version}\n`);
+  memory.isStarted = true;
   onTerminate?.(() => {
     stdout("Stopping on SIGTERM\n");
     exit(0);

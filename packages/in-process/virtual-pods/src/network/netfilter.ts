@@ -22,6 +22,12 @@ interface Table {
   readonly sets: Map<string, NamedSet>;
 }
 
+export type SavedTables = readonly {
+  readonly name: string;
+  readonly chains: readonly { readonly name: string; readonly declaration: string; readonly rules: readonly string[] }[];
+  readonly sets: Table["sets"];
+}[];
+
 export class Netfilter {
   readonly #tables = new Map<string, Table>();
   /** By priority. */
@@ -31,6 +37,28 @@ export class Netfilter {
 
   execute(script: string): void {
     for (const line of script.split("\n")) if (line !== "") this.#executeLine(line);
+    this.#findBaseChains();
+  }
+
+  save(): SavedTables {
+    return [...this.#tables].map(([table, { chains, sets }]) => ({
+      name: table,
+      chains: [...chains].map(([name, { declaration, rules }]) => ({ name, declaration, rules: rules.map(({ text }) => text) })),
+      sets: structuredClone(sets),
+    }));
+  }
+
+  restore(tables: SavedTables): void {
+    for (const table of tables) {
+      const chains = new Map<string, Chain>();
+      for (const { name, declaration, rules } of table.chains)
+        chains.set(name, { declaration, rules: rules.map((text) => ({ text, evaluate: compileRule(text) })) });
+      this.#tables.set(table.name, { chains, sets: structuredClone(table.sets) });
+    }
+    this.#findBaseChains();
+  }
+
+  #findBaseChains(): void {
     this.#baseChains = [...this.#tables.values()]
       .flatMap((table) =>
         [...table.chains].flatMap(([name, { declaration }]) => {

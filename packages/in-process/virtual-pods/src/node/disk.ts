@@ -13,8 +13,9 @@ const podsDirectory = "/var/lib/kubelet/pods";
 const sharedDirectory = "/volumes";
 const nodeHosts = "127.0.0.1\tlocalhost\n";
 
-export function createDisk(shared: FileSystem, runtime: () => MemoryRuntime<Container>): FileSystem {
-  const files = new MemoryFiles({ "/etc/hosts": nodeHosts });
+/** `files` is empty, and receives what only this node has. */
+export function createDisk(files: MemoryFiles, shared: FileSystem, runtime: () => MemoryRuntime<Container>): FileSystem {
+  writeFile(files, "/etc/hosts", nodeHosts);
   for (const directory of [podsDirectory, "/tmp"]) files.createDirectory(directory);
   return new MountedFiles({ files }, [
     { target: sharedDirectory, files: shared },

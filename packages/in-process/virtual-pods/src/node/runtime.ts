@@ -1,12 +1,12 @@
 // The container runtime of a virtual node: it gives each sandbox a network namespace, and each container its files.
 import { delay, startDeadline } from "@lenj/base";
 import { encodeUTF8 } from "@lenj/base/bytes";
-import { MemoryRuntime } from "@lenj/fake-nodes/parts";
+import { MemoryRuntime, type RuntimeRecords } from "@lenj/fake-nodes/parts";
 import type { CallLimits, CommandResult, ContainerRecord, cri, Draft, KubeletPorts } from "@lenj/kubelet";
 import { criDeadlineExceeded } from "@lenj/kubelet/containers";
-import { MemoryFiles, resolvePath } from "@lenj/shell/files";
+import { type FileTree, MemoryFiles, resolvePath } from "@lenj/shell/files";
 import type { FileSystem } from "@lenj/shell/process";
-import { Container, workingDirOf } from "../containers/container.js";
+import { Container, type SavedContainer, workingDirOf } from "../containers/container.js";
 import { execIn } from "../containers/exec.js";
 import { type Mount, MountedFiles } from "../containers/mounts.js";
 import { ProcessTable } from "../containers/processes.js";
@@ -17,9 +17,24 @@ interface Sandbox {
   readonly namespace: NetworkNamespace;
   readonly hostname: string;
   /** The files that the runtime writes for all its containers. */
-  readonly etc: FileSystem;
+  readonly etc: MemoryFiles;
   /** For `shareProcessNamespace`. PID 1 is reserved for the sandbox. */
   readonly processes: ProcessTable;
+}
+
+interface SavedSandbox {
+  /** Undefined on the host network. */
+  readonly address: string | undefined;
+  readonly hostname: string;
+  readonly etc: FileTree;
+  readonly hostPorts: readonly (readonly [hostPort: number, containerPort: number])[];
+}
+
+export interface SavedRuntime {
+  readonly records: RuntimeRecords;
+  /** By ID. Only those that are ready. */
+  readonly sandboxes: ReadonlyMap<string, SavedSandbox>;
+  readonly containers: ReadonlyMap<string, SavedContainer>;
 }
 
 export interface RunningPod {
@@ -65,13 +80,41 @@ export class VirtualRuntime extends MemoryRuntime<Container> {
       id,
       ips: [address],
     } = this.addSandbox(config);
-    const namespace = address === undefined ? host.root : new NetworkNamespace(host, address);
-    if (address !== undefined) host.pods.set(address, namespace);
-    for (const { hostPort = 0, containerPort = 0 } of config.portMappings ?? []) namespace.hostPorts.set(hostPort, containerPort);
+    const hostPorts = (config.portMappings ?? []).map(({ hostPort = 0, containerPort = 0 }) => [hostPort, containerPort] as const);
     const hostname = config.hostname || this.facts.hostname;
     const etc = new MemoryFiles({ "/hostname": `${hostname}\n`, "/resolv.conf": formatResolvConf(config.dnsConfig ?? {}) });
-    this.#sandboxes.set(id, { namespace, hostname, etc, processes: new ProcessTable(2) });
+    this.#sandboxes.set(id, this.#createSandbox({ address, hostname, hostPorts, etc: etc.copyTree() }));
     return id;
+  }
+
+  /** The running containers, with their pods as NAMESPACE/NAME. */
+  get running(): { readonly pod: string; readonly container: Container }[] {
+    return this.all().flatMap(({ namespace, name, containers }) =>
+      containers.flatMap(({ id, state }) => (state === "running" ? { pod: `${namespace}/${name}`, container: this.workloadOf(id) } : [])),
+    );
+  }
+
+  save(): SavedRuntime {
+    const sandboxes = new Map<string, SavedSandbox>();
+    for (const [id, { namespace, hostname, etc }] of this.#sandboxes) {
+      const address = namespace === this.host.root ? undefined : namespace.address;
+      sandboxes.set(id, { address, hostname, etc: etc.copyTree(), hostPorts: [...namespace.hostPorts] });
+    }
+    const containers = new Map(this.all().flatMap((pod) => pod.containers.map(({ id }) => [id, this.workloadOf(id).save()] as const)));
+    return { records: this.saveRecords(), sandboxes, containers };
+  }
+
+  restore({ records, sandboxes, containers }: SavedRuntime): void {
+    this.host.podCIDR = records.addresses?.range ?? "";
+    for (const [id, sandbox] of sandboxes) this.#sandboxes.set(id, this.#createSandbox(sandbox));
+    // The containers of a stopped sandbox are only read.
+    const stopped = this.#createSandbox({ address: undefined, hostname: "", hostPorts: [], etc: new Map() });
+    this.restoreRecords(records, (record) => {
+      const saved = containers.get(record.id) as SavedContainer;
+      const container = this.#createContainer(this.#sandboxes.get(record.sandboxID) ?? stopped, record, saved.config);
+      container.restore(saved);
+      return container;
+    });
   }
 
   override async stopPodSandbox(id: string): Promise<void> {
@@ -118,6 +161,20 @@ export class VirtualRuntime extends MemoryRuntime<Container> {
   protected createWorkload(record: ContainerRecord, config: Draft<cri.ContainerConfig>): Container {
     const sandbox = this.#sandboxes.get(record.sandboxID);
     if (sandbox === undefined) throw new Error(`sandbox ${record.sandboxID} is not running`);
+    return this.#createContainer(sandbox, record, config);
+  }
+
+  #createSandbox({ address, hostname, hostPorts, etc: tree }: SavedSandbox): Sandbox {
+    const { host } = this;
+    const namespace = address === undefined ? host.root : new NetworkNamespace(host, address);
+    if (address !== undefined) host.pods.set(address, namespace);
+    for (const [hostPort, containerPort] of hostPorts) namespace.hostPorts.set(hostPort, containerPort);
+    const etc = new MemoryFiles();
+    etc.replaceTree(tree);
+    return { namespace, hostname, etc, processes: new ProcessTable(2) };
+  }
+
+  #createContainer(sandbox: Sandbox, record: ContainerRecord, config: Draft<cri.ContainerConfig>): Container {
     const image = this.images.get(record.image);
     const root = new MemoryFiles({ "/dev/null": "", ...image.files });
     for (const directory of ["/tmp", "/root", workingDirOf(config, image)]) root.createDirectory(directory);
@@ -127,7 +184,7 @@ export class VirtualRuntime extends MemoryRuntime<Container> {
     ]);
     const { pid, targetId = "" } = config.linux?.securityContext?.namespaceOptions ?? {};
     const processes = pid === podNamespaceMode ? sandbox.processes : (this.find(targetId)?.workload.processes ?? new ProcessTable());
-    return new Container({ ...sandbox, config, image, files, processes, node: this.facts });
+    return new Container({ ...sandbox, config, image, files, root, processes, node: this.facts });
   }
 
   #mount({ containerPath = "", hostPath, readonly: isReadOnly = false }: Draft<cri.Mount>): Mount {

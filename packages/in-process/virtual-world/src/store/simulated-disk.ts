@@ -12,9 +12,12 @@ import {
   type WriteOperation,
 } from "@lenj/store/testing";
 import type { EventLoop } from "../event-loop.js";
+import { type PackedRows, packRows, unpackRows } from "./packed-rows.js";
 import { type DiskWrite, type EngineHost, type Rows, SimulatedEngine, store } from "./simulated-engine.js";
 
 export type DatabaseName = "state" | "log";
+
+export type SavedDisk = Readonly<Record<DatabaseName, PackedRows>>;
 
 /** A flipped bit, or a text that no read finds wrong. */
 type Damage = { readonly key: string } & ({ readonly value: Uint8Array } | { readonly right: string; readonly wrong: string });
@@ -75,6 +78,15 @@ export class SimulatedDisk {
 
   get hasIncoming(): boolean {
     return this.#incoming !== undefined;
+  }
+
+  /** The synced writes to its two databases. */
+  save(): SavedDisk {
+    return { state: packRows(this.#databases.state), log: packRows(this.#databases.log) };
+  }
+
+  restore({ state, log }: SavedDisk): void {
+    this.#databases = { state: unpackRows(state), log: unpackRows(log) };
   }
 
   folder(host: EngineHost): DataFolder {

@@ -20,6 +20,8 @@ export const defaultConnection: Connection = {
   user: ["admin", {}],
 };
 
+export type KubeconfigContents = Pick<Kubeconfig, "current" | "entries">;
+
 export class Kubeconfig {
   current: string;
   readonly entries: Readonly<Record<EntryKind, Map<string, Entry>>>;
@@ -35,6 +37,18 @@ export class Kubeconfig {
       context: new Map([[context, { cluster: cluster[0], user: user[0], ...(namespace !== "default" && { namespace }) }]]),
       user: new Map([[user[0], { ...user[1] }]]),
     };
+  }
+
+  copyContents(): KubeconfigContents {
+    return structuredClone({ current: this.current, entries: this.entries });
+  }
+
+  replaceContents({ current, entries }: KubeconfigContents): void {
+    this.current = current;
+    for (const kind of entryKinds) {
+      this.entries[kind].clear();
+      for (const [name, entry] of entries[kind]) this.entries[kind].set(name, { ...entry });
+    }
   }
 
   /** Empty if the context or its field is missing. */

@@ -140,6 +140,19 @@ export class FaultKeeper {
     });
   }
 
+  /** Takes over a record of another keeper, with its ID and times. A fault that is still active is injected again. */
+  async restore(record: ActiveFault, handler: Handler): Promise<void> {
+    const { id, fault, injectedAtMs, durationMs } = record;
+    this.#faultCount = Math.max(this.#faultCount, Number(id));
+    if (record.endedAtMs !== undefined) return void this.#ended.push(record);
+    const setting = settingOf(fault);
+    const draft = { subject: fault.target, text: describeFault(fault), setting, effect: { fault, handler, tally: undefined } };
+    await this.#change(setting, async () => {
+      await this.#settings.add(fault, faultsOf(this.#othersOf(fault)), handler);
+      this.#keep({ ...draft, lifetime: durationMs === undefined ? {} : { durationMs } }, id, this.clock.wallMs() - injectedAtMs);
+    });
+  }
+
   /** Records a fault that has ended by itself. */
   note(fault: Fault, facts: Lifetime & FaultCaveats, injectedAtMs: number): void {
     this.#record({ id: "", fault, injectedAtMs, ...facts }, "Completed", "it ends by itself");
@@ -225,13 +238,13 @@ export class FaultKeeper {
     return this.#lock.run(setting, change).finally(() => count(-1));
   }
 
-  #keep(draft: Omit<Kept, "id" | "injectedAtMs">, id: string): Kept {
-    const kept: Kept = { ...draft, id, injectedAtMs: this.clock.wallMs() };
+  #keep(draft: Omit<Kept, "id" | "injectedAtMs">, id: string, ageMs = 0): Kept {
+    const kept: Kept = { ...draft, id, injectedAtMs: this.clock.wallMs() - ageMs };
     const { durationMs } = kept.lifetime;
     this.#kept.add(kept);
     // The client may have died meanwhile.
     if (this.#isOrphan(kept.lifetime)) this.#endLater(kept, "SessionEnded");
-    else if (durationMs !== undefined) kept.timer = this.clock.after(durationMs, () => this.#endLater(kept, "Completed"));
+    else if (durationMs !== undefined) kept.timer = this.clock.after(durationMs - ageMs, () => this.#endLater(kept, "Completed"));
     if (this.observesRegularly && this.#observer === undefined) this.#observeLater(observeEveryMs);
     return kept;
   }

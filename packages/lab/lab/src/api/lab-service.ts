@@ -74,6 +74,15 @@ export class LabService implements LabClient {
     return this.#keeper.faults;
   }
 
+  get endedFaults(): readonly ActiveFault[] {
+    return this.#keeper.ended;
+  }
+
+  /** For a lab that continues another. The fault loses its session and its count of hits. */
+  restoreFault(record: ActiveFault): Promise<void> {
+    return this.#keeper.restore(record, this.#handlerOf(record.fault.type, record.fault.target));
+  }
+
   async status(): Promise<LabStatus> {
     return this.#statusOf(...(await Promise.all([this.backend.status(), this.#activeFaults()])));
   }

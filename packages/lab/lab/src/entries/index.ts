@@ -6,7 +6,7 @@ export type { ActiveFault, BackendName, LabStatus, ProcessStatus } from "../api/
 export { LabDownError, LabError, unknownName } from "../api/errors.js";
 export { readParameter } from "../api/fault-text.js";
 export { injectMembers } from "../api/inject-members.js";
-export type { Capabilities, Change, EventCode, LabClient, LabSession, ServiceProxy } from "../api/lab-client.js";
+export type { Capabilities, Change, EventCode, LabClient, LabEvent, LabSession, ServiceProxy } from "../api/lab-client.js";
 export { LabService } from "../api/lab-service.js";
 export type {
   BackendStatus,

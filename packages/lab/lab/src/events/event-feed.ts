@@ -27,6 +27,11 @@ export class EventFeed {
     return this.#events.at(-1)?.timeMs ?? 0;
   }
 
+  /** Oldest first. */
+  get retained(): readonly LabEvent[] {
+    return this.#events;
+  }
+
   add(given: NewEvent): LabEvent {
     const event = { timeMs: this.clock.wallMs(), ...given };
     if (this.#events.push(event) > retainedMax) {

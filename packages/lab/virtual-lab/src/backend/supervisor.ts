@@ -3,7 +3,7 @@
 // Owns:  every process; killAll() kills them.
 import type { LinkQuality } from "@lenj/faults";
 import type { FaultTargets } from "@lenj/lab";
-import { cutsOf, EventFeed, type Host, LabError, Partitions, unknownName } from "@lenj/lab";
+import { cutsOf, EventFeed, type Host, LabError, type LabEvent, Partitions, unknownName } from "@lenj/lab";
 import { HostNetwork } from "@lenj/virtual-world";
 import { Incarnation } from "../kernel/incarnation.js";
 import type { LabLoop } from "../kernel/lab-loop.js";
@@ -27,10 +27,13 @@ export class Supervisor implements FaultTargets, Supervision {
   );
   readonly #poweredOff = new Set<string>();
 
-  constructor(readonly loop: LabLoop) {
+  constructor(
+    readonly loop: LabLoop,
+    pastEvents: readonly LabEvent[] = [],
+  ) {
     this.own = new Incarnation(loop, "lab");
     this.network = new HostNetwork(loop);
-    this.events = new EventFeed(this.own.clock);
+    this.events = new EventFeed(this.own.clock, pastEvents);
   }
 
   get processNames(): string[] {

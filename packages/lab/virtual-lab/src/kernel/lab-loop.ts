@@ -3,6 +3,7 @@
 // L1. All promise jobs of one event have run before the next event, so it does not matter how a run is divided into calls.
 // L2. The timers of observers follow virtual time, but are not events.
 import { type Clock, delay, type Random, SeededRandom } from "@lenj/base";
+import { encodeUTF8 } from "@lenj/base/bytes";
 import { crc32 } from "@lenj/base/crc32";
 import { queueMacrotask } from "@lenj/base/macrotask";
 import { EventLoop } from "@lenj/virtual-world";
@@ -28,6 +29,15 @@ export class LabLoop extends EventLoop {
       return this.#observers.after(this.nowMs - this.#observers.nowMs + delayMs, run);
     },
   };
+
+  /** A loop that goes on where another has stopped. Its randomness follows from that trace, so it repeats no UID. */
+  static following({ steps, timeMs, traceHash }: { readonly steps: number; readonly timeMs: number; readonly traceHash: string }): LabLoop {
+    const loop = new LabLoop(crc32(encodeUTF8(traceHash)));
+    loop.skipTo(timeMs);
+    loop.eventsRun = steps;
+    loop.trace(traceHash);
+    return loop;
+  }
 
   override wallMs(): number {
     return this.epochWallMs + Math.floor(this.nowMs);

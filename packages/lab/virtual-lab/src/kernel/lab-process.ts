@@ -77,6 +77,12 @@ export class LabProcess<Running extends Program = Program> {
     return this.record.held && !this.isPaused;
   }
 
+  /** Takes over the history of the process in another lab. It stays down. */
+  restore(record: ProcessRecord, log: readonly string[]): void {
+    this.record = { ...record, phase: "stopped", held: false };
+    this.log.lines.push(...log);
+  }
+
   /** Starts or resumes it. False if it is running already. */
   start(): boolean {
     const { loop, skewsMs } = this.supervision;

@@ -16,6 +16,11 @@ import {
 
 type Notary = NonNullable<ControllerPorts["notary"]>;
 
+export interface Authority {
+  /** In PEM. */
+  key?: string;
+}
+
 /** The usages that the built-in signers allow: their bits in KeyUsage, and their identifiers in ExtendedKeyUsage. */
 const keyUsages = new Map([
   ["digital signature", 0x80],
@@ -39,8 +44,8 @@ export const readRequest: Notary["read"] = async (pem) => {
   };
 };
 
-export function createNotary({ loop, own }: Supervisor): Notary {
-  let key: Promise<string> | undefined;
+export function createNotary({ loop, own }: Supervisor, authority: Authority): Notary {
+  let key = authority.key === undefined ? undefined : Promise.resolve(authority.key);
   return {
     read: readRequest,
     async sign(pem, { usages, notBeforeMs, notAfterMs }) {
@@ -58,9 +63,10 @@ export function createNotary({ loop, own }: Supervisor): Notary {
       ];
       const random = loop.newRandom();
       key ??= generateKey(2048, random, own.clock);
+      authority.key = await key;
       return createCertificate(
         { ...request, extensions, issuer: encodeName("/CN=kubernetes"), notBeforeMs, notAfterMs },
-        await key,
+        authority.key,
         random,
       );
     },

@@ -203,7 +203,7 @@ function startJob(body: Statement, context: Context): number {
   const kill = (): void => job.abort();
   const id = Number(variables.get("!") ?? 0) + 1;
   const exited = runSubshell(body, { ...context, stdin: new LineReader(inputOf("")), terminal: undefined, signal: job.signal });
-  jobs.set(String(id), { exited: exited.finally(kill), kill });
+  jobs.set(String(id), { exited: exited.finally(kill), kill, signal: job.signal });
   jobs.delete(String(id - jobsMax));
   variables.set("!", String(id));
   return 0;

@@ -5,6 +5,8 @@ import type { Process } from "../process.js";
 export interface Job {
   readonly exited: Promise<number>;
   readonly kill: () => void;
+  /** Aborts when it is killed or exits. */
+  readonly signal: AbortSignal;
 }
 
 export interface ShellState {

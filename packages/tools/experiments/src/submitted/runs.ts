@@ -103,6 +103,11 @@ export class SubmittedRuns {
     return this.#ended;
   }
 
+  /** Shows the result of a run that has ended elsewhere. */
+  restore(final: RunState): void {
+    this.#run = { ...final, timeline: [], stop: new AbortController(), final };
+  }
+
   /** The HTML report of the last run. Throws Error if that run was not saved. */
   report(): string {
     const path = this.#run?.final?.savedAs;
