@@ -32,6 +32,9 @@ export async function buildPlayground(file: string, manualURL?: string): Promise
   const [bootScript, pageScript] = [inScript(boot.text), inScript(minified(page.text, privateMembers))];
   const workerScript = minified(worker.text);
   const packedWorker = packed(workerScript);
+  const content = JSON.stringify(readPageContent()).replaceAll("<", "\\u003c");
+  // A checkpoint is valid only for the code and the course that made it.
+  const build = createHash("sha256").update(workerScript).update(content).digest("hex");
   const html = `<!doctype html>
 <html lang="en">
 <head>
@@ -45,9 +48,9 @@ ${manualURL === undefined ? "" : `<link rel="help" href="${manualURL}">`}<style>
 </head>
 <body>
 <div id="root"><p class="empty">Loading the Lenj playground…<noscript>It needs JavaScript.</noscript></p></div>
-<script id="worker" type="text/plain">${inScript(packedWorker === "" ? workerScript : unpack.text)}</script>
+<script id="worker" type="text/plain" data-build="${build}">${inScript(packedWorker === "" ? workerScript : unpack.text)}</script>
 <script id="packed" type="text/plain">${packedWorker}</script>
-<script id="course" type="application/json">${JSON.stringify(readPageContent()).replaceAll("<", "\\u003c")}</script>
+<script id="course" type="application/json">${content}</script>
 <script>${bootScript}</script>
 <template id="licences">${`${notices}\nLICENSE\n\n${read("LICENSE")}`.replaceAll("&", "&amp;").replaceAll("<", "&lt;")}</template>
 <script>${pageScript}</script>

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { describeNeeding } from "@lenj/base/testing";
 import { Browser } from "./browser.js";
-import { repository, run } from "./lab.js";
+import { eventually, repository, run } from "./lab.js";
 
 const timeoutMs = 300_000;
 const url = `${pathToFileURL(`${repository}dist/playground/index.html`).href}#/nodes`;
@@ -31,6 +31,12 @@ async function openSaved(tab: Browser, text: string): Promise<void> {
     `[...document.querySelectorAll(".saved li")].find((row) => row.textContent.includes(${JSON.stringify(text)})).querySelector("button").click()`,
   );
 }
+
+/** For each stored checkpoint, the number of actions before it. */
+const readCheckpoints = (tab: Browser): Promise<number[]> =>
+  tab.evaluate(`new Promise((resolve) => (indexedDB.open("lenj-playground").onsuccess = ({ target }) =>
+    (target.result.transaction("checkpoints").objectStore("checkpoints").getAll().onsuccess = ({ target }) =>
+      resolve(target.result.map(({ checkpoint }) => checkpoint.applied)))))`);
 
 describeNeeding(["chromium"], "the playground", () => {
   let browser: Browser;
@@ -135,6 +141,61 @@ describeNeeding(["chromium"], "the playground", () => {
     expect(await tab.see(".action-history", /.+/s)).not.toContain("create namespace");
     await openSaved(tab, "Desired state");
     await enter(tab, "k get ns earlier", /earlier\s+Active/);
+  });
+
+  scenario("continues a long session from its checkpoint, and still rewinds and shares it exactly", async () => {
+    const tab = await openTab();
+    await enter(tab, "kubectl run redis --image=redis; lenj partition node-1 node-2; echo mine > note; echo wrote-$?", "wrote-0");
+    await tab.fill("[aria-label=Speed]", "100");
+    await enter(tab, "sleep 150; echo slept-$?", "slept-0");
+    await tab.fill("[aria-label=Speed]", "1");
+    await enter(tab, "echo visits-$(kubectl exec redis -- redis-cli incr visits)", "visits-1");
+    await eventually("a checkpoint", async () => (await readCheckpoints(tab)).includes(3), timeoutMs);
+
+    // A tab that only looks at the session saves no copy of it.
+    const second = await openTab();
+    await second.see(".banner", "continues from a checkpoint");
+    await second.choose(".banner button", "Replay instead");
+    await second.see(screen, /visits-1\s*~ \$\s*$/);
+    await tab.page.bringToFront();
+    await tab.page.reload();
+    await tab.see(".banner", "continues from a checkpoint");
+    await tab.see("#counts", "1/1 pods");
+    await enter(tab, "echo $(cat note)-$(kubectl exec redis -- redis-cli incr visits)-$(lenj faults | grep -c node-1)", "mine-2-1");
+    expect(await tab.evaluate(`Object.keys(localStorage).filter((key) => key.includes("session-")).length`)).toBe(1);
+    await tab.page.reload();
+    await tab.see(screen, "mine-2-1");
+    expect(await tab.text(".banner")).not.toContain("differs");
+
+    await tab.choose("button", "Share");
+    const link = await eventually(
+      "the link",
+      () => tab.evaluate<string | undefined>(`document.querySelector("dialog input")?.value || undefined`),
+      timeoutMs,
+    );
+    await tab.press("Escape");
+    await second.page.bringToFront();
+    await second.page.goto(link);
+    expect(await second.see(".banner", /hash \w+/)).toBe("hash matches");
+    await second.see(screen, "mine-2-1");
+    await second.see("#counts", "1/1 pods");
+
+    await tab.page.bringToFront();
+    await tab.choose(".dock [role=tab]", "History");
+    await tab.choose('[data-kind="action"] button', "Go to just before");
+    await tab.see(".banner", "You are in the past");
+    await tab.choose(".banner button", "Go to the end");
+    await tab.see(screen, "mine-2-1");
+  });
+
+  scenario("keeps the checkpoints from a container's JavaScript", async () => {
+    const tab = await openTab();
+    const script = `log("has", typeof globalThis.indexedDB, typeof globalThis.Worker, typeof globalThis.Blob)`;
+    await enter(
+      tab,
+      `kubectl run spy --image=lenj.local/web:1 --restart=Never -- node -e '${script}'; sleep 3; kubectl logs spy`,
+      "has undefined undefined function",
+    );
   });
 
   scenario("opens what release 0.2.0 has stored", async () => {

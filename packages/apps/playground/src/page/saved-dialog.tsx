@@ -3,7 +3,7 @@ import { Badge, Empty } from "@lenj/dashboard/page/ui/basics";
 import { Dialog } from "@lenj/dashboard/page/ui/dialog";
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
-import { describeInput } from "../replay/recording.js";
+import { describeInput, userActions } from "../replay/recording.js";
 import { deleteSession, listSessions, type Saved } from "./state/saved-sessions.js";
 import { currentId, openSaved } from "./state/sessions.js";
 
@@ -46,7 +46,9 @@ export function SavedDialog({ onClose }: { onClose: () => void }): JSX.Element {
 }
 
 function Summary({ title = "No lesson", isShared, changedAtMs, recording, drafts = {} }: Saved): JSX.Element {
-  const last = recording?.actions?.map(({ input }) => describeInput(input)).findLast(Boolean);
+  const last = userActions(recording?.actions ?? [])
+    .map(({ input }) => describeInput(input))
+    .findLast(Boolean);
   const facts = [
     changedAtMs && new Date(changedAtMs).toLocaleString(),
     isShared && "from a link",

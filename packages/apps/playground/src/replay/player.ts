@@ -4,23 +4,55 @@
 // P1. An input reaches the session between two events, and its promise jobs settle before the next event or input.
 // P2. A new action discards the part of the recording that lies ahead.
 // P3. If the trace differs from the recorded one, as it may in another version, each action still runs at its time.
-import type { Session } from "../session/session.js";
-import type { Action, Checkpoint, Input, Position, Recording, Target } from "./recording.js";
+// P4. A restart gives the same session whether its checkpoint was stored or is taken during a replay.
+import { type Session, type SessionCheckpoint, type SessionOptions, startSession } from "../session/session.js";
+import type { Action, Input, Position, Recording, Target, TracePoint } from "./recording.js";
+
+/** A session after its first `applied` actions. */
+export interface Checkpoint {
+  readonly applied: number;
+  readonly state: SessionCheckpoint;
+}
+
+/**
+ * Starts at a checkpoint, if it can be restored, and otherwise at the beginning. The checkpoint is that of a restart in the recording,
+ * or lies after its last action. In that case the recording gets a new restart.
+ */
+export async function startPlayer(
+  recording: Recording,
+  options: Pick<SessionOptions, "content" | "allowsCode">,
+  from?: Checkpoint,
+): Promise<Player> {
+  const { seed, files, actions } = recording;
+  const restored = from && (await startSession({ ...options, seed, files, checkpoint: from.state }).catch(() => undefined));
+  if (from === undefined || restored === undefined) return new Player(await startSession({ ...options, seed, files }), recording);
+  const { steps, timeMs } = from.state.lab;
+  const isRecorded = from.applied < actions.length;
+  return new Player(
+    restored,
+    isRecorded ? recording : { actions: [...actions, { steps, timeMs, input: { type: "restart" } }] },
+    from.applied + 1,
+  );
+}
 
 export class Player {
   #actions: readonly Action[];
-  #applied = 0;
-  #end: Checkpoint | undefined;
+  #applied: number;
+  #end: TracePoint | undefined;
   #isReplaying: boolean;
   /** Whether the trace had the recorded hash at the end of the recording. Undefined until then. */
   isTraceEqual: boolean | undefined;
   beforeAction: (() => void) | undefined;
+  /** Called when a restart has replaced `session`. */
+  onRestarted: ((checkpoint: Checkpoint) => void) | undefined;
 
-  /** `session` has just started from the recording's seed. */
+  /** `session` has just started: from the recording's seed, or with the restart that is the last of `applied` actions. */
   constructor(
-    readonly session: Session,
+    public session: Session,
     { actions, end }: Omit<Recording, "seed"> = { actions: [] },
+    applied = 0,
   ) {
+    this.#applied = applied;
     this.#actions = actions;
     this.#end = end;
     this.#isReplaying = end !== undefined;
@@ -35,7 +67,7 @@ export class Player {
     return this.#applied;
   }
 
-  get recording(): Recording & { readonly end: Checkpoint } {
+  get recording(): Recording & { readonly end: TracePoint } {
     const { position } = this;
     const recorded = this.#isReplaying || (this.isTraceEqual === false && this.#end?.timeMs === position.timeMs) ? this.#end : undefined;
     return { seed: this.session.seed, actions: this.#actions, end: recorded ?? { ...position, hash: this.session.lab.traceHash() } };
@@ -91,7 +123,19 @@ export class Player {
   async #apply({ input }: Action): Promise<void> {
     this.#applied++;
     this.beforeAction?.();
+    if (input.type === "restart") return await this.#restart();
     this.session.receive(input);
     await this.session.lab.runUntil(this.position.timeMs, () => true);
+  }
+
+  /** It can fail only if the trace differs from the recorded one. The session then simply goes on. */
+  async #restart(): Promise<void> {
+    const previous = this.session;
+    const state = previous.checkpoint();
+    const next = state && (await startSession({ ...previous.options, checkpoint: state }).catch(() => undefined));
+    if (state === undefined || next === undefined) return;
+    this.session = next;
+    await previous.close();
+    this.onRestarted?.({ applied: this.#applied - 1, state });
   }
 }

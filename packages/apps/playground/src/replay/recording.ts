@@ -15,6 +15,11 @@ export type Input =
   | { readonly type: "save"; readonly path: string; readonly text: string }
   | { readonly type: "dashboard"; readonly request: Request };
 
+/** The session is replaced by one that continues from its checkpoint. A reload adds this, so that a replay has the same trace. */
+export interface Restart {
+  readonly type: "restart";
+}
+
 export interface Position {
   readonly steps: number;
   /** Of the lab's monotonic clock. */
@@ -30,10 +35,10 @@ export interface Target {
 }
 
 export interface Action extends Position {
-  readonly input: Input;
+  readonly input: Input | Restart;
 }
 
-export interface Checkpoint extends Position {
+export interface TracePoint extends Position {
   readonly hash: string;
 }
 
@@ -43,7 +48,7 @@ export interface Recording {
   readonly files?: Texts | undefined;
   readonly actions: readonly Action[];
   /** The latest position that the session reached. Absent before it has started. */
-  readonly end?: Checkpoint | undefined;
+  readonly end?: TracePoint | undefined;
 }
 
 export const seedMax = 2 ** 32 - 1;
@@ -65,7 +70,7 @@ export function readRecording(value: unknown): Recording {
     lastMs = action.timeMs;
   }
   if (typeof fieldsOf(end)["hash"] !== "string" || !isPositionFrom(lastMs, end)) throw new Error("its end is invalid");
-  return { ...start, end: end as Checkpoint };
+  return { ...start, end: end as TracePoint };
 }
 
 export function readTarget(value: unknown): Target {
@@ -81,6 +86,7 @@ function isPositionFrom(earliestMs: number, value: unknown): value is Position {
 
 function isInput(value: unknown): boolean {
   const { type, text, path, request, terminal = 1 } = fieldsOf(value);
+  if (type === "restart") return true;
   if (type === "dashboard") return isRequest(request) && request.channel === "command";
   if (type === "save") return typeof path === "string" && typeof text === "string";
   if (!terminalIds.includes(terminal as TerminalId)) return false;
@@ -88,10 +94,15 @@ function isInput(value: unknown): boolean {
   return type === "interrupt" || type === "eof";
 }
 
-export const isInSecondTerminal = (input: Input): boolean => "terminal" in input && input.terminal === 2;
+/** Without the restarts at their end, which only looking at a session has added. */
+export const userActions = (actions: readonly Action[]): readonly Action[] =>
+  actions.slice(0, actions.findLastIndex(({ input }) => input.type !== "restart") + 1);
+
+export const isInSecondTerminal = (input: Action["input"]): boolean => "terminal" in input && input.terminal === 2;
 
 /** One line for the timeline. Undefined for single keys and the like. */
-export function describeInput(input: Input): string | undefined {
+export function describeInput(input: Action["input"]): string | undefined {
+  if (input.type === "restart") return "Continue from a checkpoint";
   if (input.type === "line" || input.type === "script") return input.text.trim().split("\n")[0] || undefined;
   if (input.type === "save") return `Save ${input.path}`;
   if (input.type === "dashboard" && input.request.type === "call")

@@ -2,9 +2,9 @@
 //
 // W1. A saved timeline only grows. One that branches, in this tab or another, is saved beside it.
 import type { Texts } from "../session/home.js";
-import type { Recording } from "./recording.js";
+import { type Recording, userActions } from "./recording.js";
 
-/** What the user has made. Time that has merely passed is no work. */
+/** What the user has made. Time that has merely passed is no work, and neither is a reload. */
 export interface Work {
   readonly recording: Recording;
   /** The editor's unsaved texts. */
@@ -14,7 +14,8 @@ export interface Work {
 const includes = (all: Texts = {}, part: Texts = {}): boolean => Object.entries(part).every(([path, text]) => all[path] === text);
 
 export function containsWork(all: Work, part: Work): boolean {
-  const { seed, files, actions } = part.recording;
+  const { seed, files } = part.recording;
+  const actions = userActions(part.recording.actions);
   return (
     all.recording.seed === seed &&
     includes(all.recording.files, files) &&

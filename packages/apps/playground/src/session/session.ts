@@ -2,23 +2,28 @@
 //
 // S1. `receive` is the only way in which a page changes the session. The same inputs at the same steps give the same trace.
 // S2. No code of the user's is compiled unless `allowsCode` is set. The check is at the compiler, because a script can hide code.
+// S3. A checkpoint has everything that the user has made, or there is none. Taking it changes nothing.
 import { attempt, messageOf, SeededRandom } from "@lenj/base";
 import type { LearnHost } from "@lenj/course/host";
 import { createLearn } from "@lenj/course/learn";
 import type { Reply } from "@lenj/dashboard/protocol/calls";
+import { execInPod } from "@lenj/dashboard/protocol/commands";
 import { Dispatcher } from "@lenj/dashboard/protocol/dispatcher";
 import { createCommandHandlers } from "@lenj/dashboard/service/commands";
+import type { RunState } from "@lenj/experiments/submitted/runs";
 import { createVirtualRuns } from "@lenj/experiments/submitted/virtual";
+import type { KubeconfigContents } from "@lenj/kubectl/cli/kubeconfig";
 import { createKubectl, type Kubectl } from "@lenj/kubectl/kubectl";
-import { resolvePath } from "@lenj/shell/files";
+import { type FileTree, resolvePath } from "@lenj/shell/files";
 import type { Command, Process } from "@lenj/shell/process";
 import { Shell } from "@lenj/shell/shell";
 import { terminalCommands } from "@lenj/shell/terminal-commands";
+import type { LabCheckpoint } from "@lenj/virtual-lab/checkpoint/checkpoint";
 import type { VirtualLab } from "@lenj/virtual-lab/types";
 import { startVirtualLab } from "@lenj/virtual-lab/virtual-lab";
 import type { Input, TerminalId } from "../replay/recording.js";
 import { bashHabits, explainingSystemObjects } from "../terminal/bash-habits.js";
-import { Editor } from "../terminal/editor.js";
+import { Editor, type EditRequest } from "../terminal/editor.js";
 import { etcdutl } from "../terminal/etcd-snapshots.js";
 import { createEtcdctl, storeMembers, withFlagsLast } from "../terminal/etcdctl.js";
 import { greeting, help } from "../terminal/help.js";
@@ -29,8 +34,9 @@ import { createSSH, runOnNode, sudo } from "../terminal/node-shell.js";
 import { createOpenSSL } from "../terminal/openssl.js";
 import { forwardPortIn } from "../terminal/port-forward.js";
 import { type Program, runProgram } from "../terminal/program.js";
-import { clearScreen, secondTerminalEnv, Terminal, terminalOf } from "../terminal/terminal.js";
+import { clearScreen, type SavedTerminal, secondTerminalEnv, Terminal, terminalOf } from "../terminal/terminal.js";
 import { type Content, HomeFiles, home, type Texts } from "./home.js";
+import { describeRestart } from "./restart-notice.js";
 
 export interface SessionOptions {
   readonly seed: number;
@@ -39,6 +45,22 @@ export interface SessionOptions {
   readonly files?: Texts | undefined;
   /** Whether containers may run the user's JavaScript. Default: true. */
   readonly allowsCode?: boolean;
+  /** Continues a session that had the same options, in the same build of Lenj. */
+  readonly checkpoint?: SessionCheckpoint;
+}
+
+/** Plain data, for a structured clone. */
+export interface SessionCheckpoint {
+  readonly lab: LabCheckpoint;
+  readonly originMs: number;
+  readonly files: FileTree;
+  readonly terminals: Readonly<Record<TerminalId, SavedTerminal>>;
+  readonly kubeconfig: KubeconfigContents;
+  readonly learnState: string;
+  readonly editor: { readonly request: EditRequest | undefined; readonly lastId: number };
+  readonly silencedImages: readonly string[];
+  readonly experiment: RunState | undefined;
+  readonly refusedCode: string | undefined;
 }
 
 export interface ScriptResult {
@@ -51,7 +73,14 @@ export interface ScriptResult {
 
 /** Resolves when the nodes are Ready. */
 export async function startSession(options: SessionOptions): Promise<Session> {
-  return new Session(await startVirtualLab({ seed: options.seed }), options);
+  const { seed, checkpoint, allowsCode } = options;
+  // Restored containers run before the session exists.
+  const beforeCompile = allowsCode === false ? refuseCode : undefined;
+  return new Session(await startVirtualLab({ seed, checkpoint: checkpoint?.lab, beforeCompile }), options);
+}
+
+function refuseCode(): never {
+  throw new Error("this session came from a link, and you have not allowed it to run JavaScript");
 }
 
 const print =
@@ -63,6 +92,8 @@ const print =
 
 export class Session {
   readonly seed: number;
+  /** The time at which the nodes were first Ready. */
+  readonly originMs: number;
   readonly files: HomeFiles;
   readonly editor = new Editor();
   /** Each has its own shell. They share the files and kubectl's namespace. */
@@ -82,12 +113,16 @@ export class Session {
 
   constructor(
     readonly lab: VirtualLab,
-    private readonly options: SessionOptions,
+    readonly options: SessionOptions,
   ) {
     const { user, clock } = lab;
     const { examples } = options.content;
     if (options.allowsCode === false) lab.images.beforeCompile = (source) => this.#refuseCode(source);
+    const { checkpoint } = options;
     this.seed = options.seed;
+    this.originMs = checkpoint?.originMs ?? clock.monotonicMs();
+    // A restored session must not repeat the keys and values that it has drawn before.
+    const randomSeed = options.seed + (checkpoint?.lab.steps ?? 0);
     this.files = new HomeFiles(examples);
     for (const [path, text] of Object.entries(options.files ?? {})) attempt(() => this.files.save(path, text));
     this.#imageNotices = new ImageNotices(lab, (text) => this.terminal.notify(text));
@@ -105,7 +140,7 @@ export class Session {
       (process) =>
         runOnNode(lab, { ...process, args: ["node-1", name, ...process.args] });
     this.programs = [lenj, etcdctl, etcdutl];
-    this.learnHost = this.#createLearnHost((process) => runProgram(lenj, process));
+    this.learnHost = this.#createLearnHost((process) => runProgram(lenj, process), randomSeed);
     this.commands = {
       ...terminalCommands,
       ...bashHabits,
@@ -117,7 +152,7 @@ export class Session {
       ...Object.fromEntries(["curl", "wget", "systemctl", "journalctl", "crictl"].map((name) => [name, onFirstNode(name)])),
       sudo,
       ssh: createSSH(lab),
-      openssl: createOpenSSL(new SeededRandom(~options.seed)),
+      openssl: createOpenSSL(new SeededRandom(~randomSeed)),
       help: print(help),
       history: (call) => printHistory(this.terminals[terminalOf(call.env)].history, call),
       clear: print(clearScreen),
@@ -133,6 +168,7 @@ export class Session {
     this.#dashboard = new Dispatcher(createCommandHandlers({ ...user, clock, openStores, experiments: this.experiments }), (reply) =>
       this.onReply?.(reply),
     );
+    if (checkpoint !== undefined) this.#restore(checkpoint);
   }
 
   /** The first terminal, in which buttons run their commands. */
@@ -174,10 +210,44 @@ export class Session {
     }
   }
 
+  /** Call it only between two runs of the lab. Undefined while something runs or is broken that a restart would not bring back. */
+  checkpoint(): SessionCheckpoint | undefined {
+    const experiment = this.experiments.observe();
+    // A terminal of the dashboard does not outlive its page anyway.
+    if (experiment?.isActive || this.#dashboard.runningNames.some((name) => name !== execInPod.name)) return undefined;
+    const [first, second] = [this.terminals[1].save(), this.terminals[2].save()];
+    const lab = first && second && this.lab.checkpoint();
+    if (first === undefined || second === undefined || lab === undefined) return undefined;
+    return {
+      lab,
+      originMs: this.originMs,
+      files: this.files.copyTree(),
+      terminals: { 1: first, 2: second },
+      kubeconfig: this.kubectl.config.copyContents(),
+      learnState: this.learnHost.state.read(),
+      editor: { request: this.editor.request, lastId: this.editor.lastId },
+      silencedImages: [...this.#imageNotices.silenced],
+      experiment,
+      refusedCode: this.refusedCode,
+    };
+  }
+
   async close(): Promise<void> {
     for (const terminal of Object.values(this.terminals)) terminal.receive({ type: "interrupt" });
     this.#dashboard.close();
     await this.lab.close();
+  }
+
+  #restore(saved: SessionCheckpoint): void {
+    this.files.replaceTree(saved.files);
+    this.kubectl.config.replaceContents(saved.kubeconfig);
+    this.learnHost.state.write(saved.learnState);
+    Object.assign(this.editor, saved.editor);
+    for (const image of saved.silencedImages) this.#imageNotices.silenced.add(image);
+    if (saved.experiment !== undefined) this.experiments.restore(saved.experiment);
+    this.refusedCode = saved.refusedCode;
+    this.terminals[1].restore(saved.terminals[1], describeRestart(saved.lab.pods.interrupted));
+    this.terminals[2].restore(saved.terminals[2], "");
   }
 
   #save(path: string, text: string): void {
@@ -196,7 +266,7 @@ export class Session {
 
   #refuseCode(source: string): never {
     this.refusedCode ??= source;
-    throw new Error("this session came from a link, and you have not allowed it to run JavaScript");
+    return refuseCode();
   }
 
   async #learn(process: Process): Promise<number> {
@@ -208,12 +278,12 @@ export class Session {
     }
   }
 
-  #createLearnHost(lenj: Command): LearnHost {
+  #createLearnHost(lenj: Command, seed: number): LearnHost {
     let state = "";
     return {
       course: this.options.content.course,
       clock: this.lab.clock,
-      random: new SeededRandom(this.seed),
+      random: new SeededRandom(seed),
       lab: this.lab.user.lab,
       hasContainers: false,
       state: { read: () => state, write: (text) => (state = text) },

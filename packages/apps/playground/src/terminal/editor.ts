@@ -18,7 +18,7 @@ export interface EditRequest {
 export class Editor {
   /** The latest one. */
   request: EditRequest | undefined;
-  #lastId = 0;
+  lastId = 0;
   readonly #waiting = new Map<string, (text: string) => void>();
 
   readonly command: Command = ({ args, cwd, files, stderr }) => {
@@ -29,13 +29,13 @@ export class Editor {
     }
     const path = resolvePath(cwd, name);
     if (files.typeOf(path) === "directory") throw new FileError("EISDIR", name);
-    this.request = { id: ++this.#lastId, path, isAwaited: false };
+    this.request = { id: ++this.lastId, path, isAwaited: false };
     return 0;
   };
 
   /** Resolves with the saved text. */
   readonly editText = async (text: string, { files, env, signal }: Process): Promise<string> => {
-    const id = ++this.#lastId;
+    const id = ++this.lastId;
     const path = `/tmp/kubectl-edit-${id}.yaml`;
     files.write(path, text);
     this.request = { id, path, isAwaited: true, terminal: terminalOf(env) };

@@ -6,15 +6,15 @@ const withoutDefaultTag = (image: string): string => image.replace(/:latest$/, "
 const repositoryOf = (image: string): string => image.replace(/^(docker\.io\/)?(library\/)?|(:[^/@]*)?(@.*)?$/g, "");
 
 export class ImageNotices {
-  readonly #silenced = new Set<string>();
+  readonly silenced = new Set<string>();
 
   constructor(lab: VirtualLab, notify: (text: string) => void) {
     lab.onPullFailure((pulled) => {
       const image = withoutDefaultTag(pulled);
       // A real lab has no other images in lenj.local either.
       const isSimulated = image.startsWith("lenj.local/") || lab.images.names().map(repositoryOf).includes(repositoryOf(image));
-      if (isSimulated || this.#silenced.has(image)) return;
-      this.#silenced.add(image);
+      if (isSimulated || this.silenced.has(image)) return;
+      this.silenced.add(image);
       notify(`The playground does not simulate the image ${image}, so its pods cannot start. See \`lenj image list\`.`);
     });
   }
@@ -25,7 +25,7 @@ export class ImageNotices {
       ...transport,
       request: (request) => {
         for (const [, image = ""] of request.body?.matchAll(/"(?:image|value)":"([^"]+)"/g) ?? [])
-          this.#silenced.add(withoutDefaultTag(image));
+          this.silenced.add(withoutDefaultTag(image));
         return transport.request(request);
       },
     };

@@ -4,9 +4,10 @@
 // T1. A line goes to the foreground command if that reads it, and otherwise to the shell afterwards. A script only goes to the shell.
 // T2. An interrupt ends the foreground command and discards the unread input.
 import type { Process } from "@lenj/shell/process";
-import type { Shell } from "@lenj/shell/shell";
+import type { Shell, ShellEnvironment } from "@lenj/shell/shell";
 import type { TerminalId, TerminalInput } from "../replay/recording.js";
 import { shortenPath } from "../session/home.js";
+import { isWatching } from "./watching.js";
 
 export interface TerminalState {
   /** The script that runs in the foreground. */
@@ -15,6 +16,18 @@ export interface TerminalState {
   readonly isRaw: boolean;
 }
 
+export interface SavedTerminal {
+  readonly environment: ShellEnvironment;
+  readonly history: readonly string[];
+  readonly screen: string;
+  readonly partial: string;
+  readonly unread: readonly Unread[];
+  /** A foreground command that only watches. */
+  readonly watching: string | undefined;
+}
+
+type Unread = Exclude<TerminalInput, { type: "interrupt" }>;
+
 /** A command finds its terminal in its environment. */
 export const secondTerminalEnv = { TTY: "/dev/pts/2" };
 export const terminalOf = (env: Process["env"]): TerminalId => (env["TTY"] === secondTerminalEnv.TTY ? 2 : 1);
@@ -22,16 +35,21 @@ export const terminalOf = (env: Process["env"]): TerminalId => (env["TTY"] === s
 /** Older output that nobody took is dropped. */
 const outputLengthMax = 200_000;
 
+const append = (output: string, text: string): string =>
+  output.length + text.length > 2 * outputLengthMax ? (output + text).slice(-outputLengthMax) : output + text;
+
 export class Terminal {
   /** The commands that this session has run here. */
   readonly history: string[] = [];
-  #unread: Exclude<TerminalInput, { type: "interrupt" }>[] = [];
+  #unread: Unread[] = [];
   #reader: ((result: IteratorResult<string>) => void) | undefined;
   #foreground: { readonly script: string; readonly stop: AbortController } | undefined;
   /** The lines of a command that is not complete yet. */
   #partial = "";
   #isRaw = false;
   #output = "";
+  /** The latest output, whether or not it was taken. */
+  #screen = "";
   #isAtLineStart = true;
 
   constructor(
@@ -57,8 +75,8 @@ export class Terminal {
 
   readonly write = (text: string): void => {
     if (text === "") return;
-    this.#output += text;
-    if (this.#output.length > 2 * outputLengthMax) this.#output = this.#output.slice(-outputLengthMax);
+    this.#output = append(this.#output, text);
+    this.#screen = append(this.#screen, text);
     this.#isAtLineStart = text.endsWith("\n") || text === clearScreen;
   };
 
@@ -75,6 +93,26 @@ export class Terminal {
     const output = this.#output;
     this.#output = "";
     return output;
+  }
+
+  /** Undefined while a command runs that cannot simply start again. */
+  save(): SavedTerminal | undefined {
+    const { shell } = this;
+    const watching = this.#foreground?.script;
+    if (shell.hasRunningJobs || (watching !== undefined && !isWatching(watching, shell.aliases))) return undefined;
+    const [history, unread] = [[...this.history], [...this.#unread]];
+    return { environment: shell.copyEnvironment(), history, screen: this.#screen, partial: this.#partial, unread, watching };
+  }
+
+  /** Call it on a new terminal. Its output begins with the saved screen. */
+  restore({ environment, history, screen, partial, unread, watching }: SavedTerminal, notice: string): void {
+    this.shell.replaceEnvironment(environment);
+    this.history.push(...history);
+    [this.#output, this.#screen, this.#partial, this.#unread] = ["", "", partial, [...unread]];
+    this.write(screen);
+    if (watching === undefined) return notice === "" ? undefined : this.notify(notice);
+    this.write(`${this.#isAtLineStart ? "" : "\n"}${notice && `${notice}\n`}Starting again: ${watching}\n`);
+    void this.#run(watching);
   }
 
   receive(input: TerminalInput): void {
@@ -120,8 +158,9 @@ export class Terminal {
     this.write(`${text}\n`);
     const script = `${this.#partial}${text}\n`;
     this.#partial = this.shell.isComplete(script) ? "" : script;
-    if (this.#partial === "") void this.#run(script);
-    else this.write("> ");
+    if (this.#partial !== "") return this.write("> ");
+    if (script.trim() !== "") this.history.push(script.trim());
+    void this.#run(script);
   }
 
   async #run(script: string): Promise<void> {
@@ -135,7 +174,6 @@ export class Terminal {
         this.#deliver();
       });
     this.#foreground = { script: script.trim(), stop };
-    if (script.trim() !== "") this.history.push(script.trim());
     await this.shell.run(script, {
       stdin: { [Symbol.asyncIterator]: () => ({ next }) },
       stdout: this.write,

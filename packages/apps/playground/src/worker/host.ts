@@ -11,11 +11,12 @@ import type { Request } from "@lenj/dashboard/protocol/calls";
 import { Dispatcher, handle } from "@lenj/dashboard/protocol/dispatcher";
 import { startReadService } from "@lenj/dashboard/service/reads";
 import { planLessonStart } from "../course/lesson-start.js";
-import { Player } from "../replay/player.js";
+import type { Checkpoint, Player } from "../replay/player.js";
 import type { Input, Target } from "../replay/recording.js";
 import type { Session } from "../session/session.js";
 import { completeLine } from "../terminal/completion.js";
-import { completionQuery, type PageMessage, type Start, type WorkerMessage } from "./messages.js";
+import { Checkpointer } from "./checkpointer.js";
+import { completionQuery, type PageMessage, type WorkerMessage } from "./messages.js";
 import { Reporter } from "./reporter.js";
 
 const sliceMs = 50;
@@ -28,6 +29,7 @@ const unusedMsMax = 60_000;
 export class Host {
   readonly #player: Player;
   readonly #reporter: Reporter;
+  readonly #checkpointer: Checkpointer;
   /** The recorded ID of each of the page's running commands. The page's own IDs could collide with those in the recording. */
   readonly #recordedIds = new Map<number, number>();
   #inbox: PageMessage[] = [];
@@ -38,21 +40,22 @@ export class Host {
   #seek: { readonly fromMs: number; readonly target: Target } | undefined;
 
   constructor(
-    private readonly session: Session,
-    { recording, target }: Start,
+    player: Player,
+    target: Target | undefined,
     private readonly realClock: Clock,
     private readonly send: (message: WorkerMessage) => void,
   ) {
-    this.#player = new Player(session, recording);
-    this.#reporter = new Reporter(this.#player);
-    this.#player.beforeAction = () => this.#report();
+    this.#player = player;
+    this.#reporter = new Reporter(player);
+    this.#checkpointer = new Checkpointer(player, realClock);
+    player.beforeAction = () => this.#report();
+    player.onRestarted = (checkpoint) => this.#onRestarted(checkpoint);
     this.#startSeek(target);
-    session.onReply = (reply) => {
-      const id = [...this.#recordedIds].find(([, recorded]) => recorded === reply.id)?.[0];
-      if (id === undefined) return;
-      if (reply.type !== "item") this.#recordedIds.delete(id);
-      send({ type: "reply", reply: { ...reply, id } });
-    };
+    this.#forwardReplies();
+  }
+
+  private get session(): Session {
+    return this.#player.session;
   }
 
   receive(message: PageMessage): void {
@@ -75,6 +78,24 @@ export class Host {
       }
       await this.#runSlice(elapsedMs);
     }
+  }
+
+  #forwardReplies(): void {
+    this.session.onReply = (reply) => {
+      const id = [...this.#recordedIds].find(([, recorded]) => recorded === reply.id)?.[0];
+      if (id === undefined) return;
+      if (reply.type !== "item") this.#recordedIds.delete(id);
+      this.send({ type: "reply", reply: { ...reply, id } });
+    };
+  }
+
+  #onRestarted(checkpoint: Checkpoint): void {
+    this.#reads?.close();
+    this.#reads = undefined;
+    // The page sends its reads again.
+    this.#inbox = this.#inbox.filter((message) => message.type !== "request" || message.request.channel !== "read");
+    this.#forwardReplies();
+    this.send({ type: "restarted", checkpoint });
   }
 
   async #handle(message: PageMessage): Promise<void> {
@@ -135,6 +156,8 @@ export class Host {
     // Short numbers keep a link short.
     else if (this.#speed > 0) await this.#player.advance({ timeMs: Math.ceil((timeMs + elapsedMs * this.#speed) * 10) / 10 }, isOver);
     this.#report();
+    const checkpoint = this.#checkpointer.take();
+    if (checkpoint !== undefined) this.send({ type: "checkpoint", checkpoint });
     const isIdle = this.#speed === 0 && this.#seek === undefined;
     await this.#sleep(isIdle ? heartbeatMs : endMs - this.realClock.monotonicMs());
   }

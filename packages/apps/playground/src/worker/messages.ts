@@ -1,7 +1,8 @@
 // The messages between the page and the worker. A worker runs one session; to rewind, the page starts another worker.
 import type { Unit } from "@lenj/course/unit";
 import { defineQuery, type Reply, type Request } from "@lenj/dashboard/protocol/calls";
-import type { Action, Checkpoint, Input, Position, Recording, Target, TerminalId } from "../replay/recording.js";
+import type { Checkpoint } from "../replay/player.js";
+import type { Action, Input, Position, Recording, Target, TerminalId, TracePoint } from "../replay/recording.js";
 import type { Texts } from "../session/home.js";
 import type { EditRequest } from "../terminal/editor.js";
 import type { TerminalState } from "../terminal/terminal.js";
@@ -14,7 +15,7 @@ export interface Start {
 }
 
 export type PageMessage =
-  | ({ readonly type: "start" } & Start)
+  | ({ readonly type: "start"; readonly checkpoint: Checkpoint | undefined } & Start)
   | { readonly type: "input"; readonly input: Input }
   | { readonly type: "request"; readonly request: Request }
   /** Virtual seconds per second; 0 pauses. */
@@ -25,10 +26,10 @@ export type PageMessage =
 
 /** The worker sends the fields that changed. */
 export interface Report {
-  readonly position: Checkpoint;
+  readonly position: TracePoint;
   /** The time at which the nodes were Ready. */
   readonly originMs: number;
-  readonly end: Checkpoint;
+  readonly end: TracePoint;
   readonly actions: readonly Action[];
   readonly applied: number;
   readonly isTraceEqual: boolean | undefined;
@@ -54,6 +55,10 @@ export type WorkerMessage =
   | ({ readonly type: "step"; readonly event: string } & Position)
   /** The input after the first `handledCount` starts a lesson. The page must run `script` and all later inputs in a new cluster. */
   | { readonly type: "lesson"; readonly script: string; readonly handledCount: number }
+  /** The latest state of the session. It follows a report that has all its actions. */
+  | { readonly type: "checkpoint"; readonly checkpoint: Checkpoint }
+  /** A replayed restart has replaced the session, so its terminals and its dashboard service begin anew. */
+  | { readonly type: "restarted"; readonly checkpoint: Checkpoint }
   | { readonly type: "failure"; readonly message: string };
 
 export const completionQuery = defineQuery<{ readonly line: string; readonly terminal: TerminalId }, readonly string[]>(

@@ -4,14 +4,11 @@ import type { Player } from "../replay/player.js";
 import type { Report } from "./messages.js";
 
 export class Reporter {
-  readonly #originMs: number;
   #last: Report | undefined;
   #learnState: string | undefined;
   #course: Pick<Report, "unit" | "passed"> = { unit: undefined, passed: [] };
 
-  constructor(private readonly player: Player) {
-    this.#originMs = player.position.timeMs;
-  }
+  constructor(private readonly player: Player) {}
 
   /** The first call returns every field. */
   takeChanges(progress: number | undefined): Partial<Report> {
@@ -24,7 +21,7 @@ export class Reporter {
     this.#last = {
       ...this.#course,
       position: { ...position, hash: session.lab.traceHash() },
-      originMs: this.#originMs,
+      originMs: session.originMs,
       end: recording.end,
       actions: recording.actions,
       applied,

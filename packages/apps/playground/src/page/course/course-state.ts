@@ -3,6 +3,7 @@ import type { Unit } from "@lenj/course/unit";
 import { navigate } from "@lenj/dashboard/page/app/router";
 import { defaultNamespace } from "@lenj/dashboard/page/detail/drafts";
 import { effect, signal } from "@preact/signals";
+import { userActions } from "../../replay/recording.js";
 import type { PageContent } from "../../session/home.js";
 import { isCourseOpen } from "../state/layout.js";
 import { isShared } from "../state/sessions.js";
@@ -69,6 +70,7 @@ effect(() => {
   const added = passed.filter((number) => !lastPassed.includes(number));
   lastPassed = passed;
   // What the author of a link has solved is not the user's work.
-  const isReplayed = isShared.value && reported("actions")?.at(-1)?.steps === started.value.recording.actions.at(-1)?.steps;
+  const isReplayed =
+    isShared.value && userActions(reported("actions") ?? []).at(-1)?.steps === userActions(started.value.recording.actions).at(-1)?.steps;
   if (path !== undefined && added.length > 0 && !isReplayed) addSolved({ [path]: added });
 });

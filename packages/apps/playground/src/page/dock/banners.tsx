@@ -2,28 +2,28 @@
 import type { Tone } from "@lenj/dashboard/page/ui/basics";
 import { Dialog } from "@lenj/dashboard/page/ui/dialog";
 import { YamlEditor } from "@lenj/dashboard/page/ui/yaml-editor";
-import { computed } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
+import { describeRestart } from "../../session/restart-notice.js";
 import { dialog } from "../state/layout.js";
 import { allowCode, isShared, leaveSharedSession, problem } from "../state/sessions.js";
 import {
   act,
   busySeconds,
+  currentStep,
   failure,
   isInPast,
   isLoading,
   isPaused,
+  newRestart,
   reported,
   seek,
   seekBeforeAction,
+  start,
   started,
-  stepLog,
   stopSeeking,
 } from "../state/simulation.js";
 import { hasUnsavedWork } from "../state/storage.js";
-
-const currentStep = computed(() => (stepLog.value[0]?.steps === reported("position")?.steps ? stepLog.value[0] : undefined));
 
 function Banner({ tone, actions = {}, children }: { tone: Tone; actions?: Record<string, () => unknown>; children: ComponentChildren }) {
   return (
@@ -51,6 +51,7 @@ export const Banners = () => (
       </Banner>
     )}
     {!isLoading.value && <ReplayBanner />}
+    <RestartBanner />
     <TimeBanner />
   </>
 );
@@ -75,7 +76,7 @@ function TimeBanner() {
   if (progress !== undefined)
     return (
       <Banner tone="busy" actions={{ "Stop here": stopSeeking }}>
-        {isLoading.value ? "Replaying from the start…" : "Fast-forwarding…"} <progress aria-label="Progress" value={progress} />
+        {isLoading.value ? "Replaying…" : "Fast-forwarding…"} <progress aria-label="Progress" value={progress} />
       </Banner>
     );
   if (currentStep.value !== undefined)
@@ -103,6 +104,17 @@ function undo(): void {
   seekBeforeAction(applied - 1);
   // As a new action, this discards the stuck one. During a replay it would also discard the later ones.
   if (applied === actions.length) act({ type: "interrupt" });
+}
+
+function RestartBanner() {
+  if (newRestart.value === undefined) return null;
+  // The recording that this worker was started with has neither the restart nor later actions.
+  const replay = reported("actions")?.at(-1)?.input.type === "restart" && { "Replay instead": () => start(started.value) };
+  return (
+    <Banner tone="warn" actions={{ ...replay, Dismiss: () => (newRestart.value = undefined) }}>
+      {describeRestart(newRestart.value.interrupted)}
+    </Banner>
+  );
 }
 
 function ReplayBanner() {

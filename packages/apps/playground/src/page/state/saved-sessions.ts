@@ -6,6 +6,7 @@ import { readRecording } from "../../replay/recording.js";
 import type { Work } from "../../replay/work.js";
 import type { Texts } from "../../session/home.js";
 import type { Start } from "../../worker/messages.js";
+import { deleteCheckpoints } from "./checkpoint-store.js";
 import { listKeys, load, loadWork, remove, retryWork, store, storeWork } from "./storage.js";
 
 export interface Saved extends Start, Work {
@@ -20,6 +21,8 @@ export interface Saved extends Start, Work {
   readonly isUntouched?: boolean;
   readonly isShared: boolean;
   readonly isPaused: boolean;
+  /** The user is following single events, so a reload must reach the same one. */
+  readonly isStepping?: boolean;
 }
 
 /** Release 0.2.0 kept one session, under the ID 1, and its drafts apart. */
@@ -85,6 +88,8 @@ export function writeSession(saved: Saved): void {
 }
 
 export function deleteSession(id: string): void {
+  const saved = attempt(() => readSession(id));
+  if (saved !== undefined) deleteCheckpoints(saved);
   remove(keyOf(id));
   deleteUnusedTexts();
   retryWork();

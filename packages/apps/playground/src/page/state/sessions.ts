@@ -27,6 +27,7 @@ import {
 import {
   act,
   currentRecording,
+  currentStep,
   currentTarget,
   isInPast,
   isLoading,
@@ -138,7 +139,8 @@ function resume(find: () => Saved | undefined): void {
     drafts.value = saved.drafts;
     // Time without any action is not worth a replay.
     const isReplayed = saved.isShared || recording.actions.length > 0;
-    start(isReplayed ? { recording, allowsCode, target } : { recording: { ...recording, end: undefined }, allowsCode });
+    if (isReplayed) start({ recording, allowsCode, target }, { mayRestart: !saved.isUntouched && !saved.isStepping });
+    else start({ recording: { ...recording, end: undefined }, allowsCode });
   });
 }
 
@@ -155,6 +157,7 @@ function save(): void {
     allowsCode: started.value.allowsCode,
     target: currentTarget(),
     isPaused: isPaused.value,
+    ...(!isLoading.value && { isStepping: currentStep.value !== undefined }),
   };
   if (!current.isUntouched) {
     const plan = planSave(work, base, readStoredSession(base.id));

@@ -3,15 +3,18 @@
 // Owns: the worker, and a copy of its last report. The copy outlives the worker, so a stuck one can be replaced without losing an action.
 import { DataSource } from "@lenj/dashboard/protocol/source";
 import { batch, computed, effect, type ReadonlySignal, signal } from "@preact/signals";
+import type { Timeline } from "../../replay/checkpoints.js";
+import type { Checkpoint } from "../../replay/player.js";
 import { type Input, type Recording, type Target, type TerminalId, terminalIds } from "../../replay/recording.js";
 import type { PageMessage, Report, Start, WorkerMessage } from "../../worker/messages.js";
+import { readCheckpoint, writeLatestCheckpoint, writeRestartCheckpoint } from "./checkpoint-store.js";
 
 /** From boot.ts. */
 declare function takeWorker(): Worker;
 
 /** The page tells the user of a longer silence of the worker. It cannot know whether the worker is slow or stuck. */
 const silentSecondsMax = 8;
-/** The clock stops for an absent user, because a reload or a rewind must simulate all of that time again. */
+/** The clock stops for an absent user, because a rewind or a link must simulate all of that time again. */
 const idleSecondsMax = 600;
 const shownStepsMax = 100;
 
@@ -36,6 +39,8 @@ export const isLoading = signal(true);
 export const failure = signal<string | undefined>(undefined);
 /** The latest single steps. */
 export const stepLog = signal<readonly { readonly steps: number; readonly timeMs: number; readonly event: string }[]>([]);
+/** Set if this worker has added a restart to the timeline. */
+export const newRestart = signal<{ readonly interrupted: readonly string[] } | undefined>(undefined);
 export const screens: Readonly<Record<TerminalId, Screen>> = { 1: createScreen(), 2: createScreen() };
 
 const report = signal<Partial<Report>>({});
@@ -46,6 +51,8 @@ const fields = new Map<keyof Report, ReadonlySignal>();
 let worker: Worker | undefined;
 /** All that were sent to this worker. */
 let inputs: Input[] = [];
+/** The checkpoint at the timeline's end that this worker was given, until its first report shows whether it has used it. */
+let offered: Checkpoint | undefined;
 let startLesson = (_: readonly Input[]): void => {};
 /** Since the last report. Undefined before the first. */
 const silentSeconds = signal<number | undefined>(undefined);
@@ -72,6 +79,9 @@ export const isInPast = computed(
   () => (reported("position")?.timeMs ?? 0) < (reported("end")?.timeMs ?? 0) || reported("applied") !== reported("actions")?.length,
 );
 
+/** The single step at which the session stands. */
+export const currentStep = computed(() => (stepLog.value[0]?.steps === reported("position")?.steps ? stepLog.value[0] : undefined));
+
 export function currentRecording(): Recording {
   const { actions = [], end } = report.peek();
   return { ...started.peek().recording, actions, end };
@@ -83,7 +93,8 @@ export function currentTarget(): Target | undefined {
   return isLoading.peek() ? started.peek().target : { timeMs, steps, applied };
 }
 
-export function start(next: Start): void {
+/** With `mayRestart`, a long session continues from its latest checkpoint. Otherwise it is reproduced exactly. */
+export function start(next: Start, { mayRestart = false } = {}): void {
   worker?.terminate();
   const own = takeWorker();
   worker = own;
@@ -93,9 +104,14 @@ export function start(next: Start): void {
     "error",
     ({ message }) => (failure.value = `The simulation failed: ${message ?? "the browser did not start its worker"}`),
   );
-  send({ type: "start", ...next });
+  offered = undefined;
+  // The worker holds other messages back until this one arrives.
+  void readCheckpoint(next, mayRestart).then((checkpoint) => {
+    if (own !== worker) return;
+    if (checkpoint?.applied === next.recording.actions.length) offered = checkpoint;
+    send({ type: "start", ...next, checkpoint });
+  });
   send({ type: "speed", speed: effectiveSpeed.peek() });
-  for (const id of terminalIds) screens[id].reset();
   batch(() => {
     const { actions, end } = next.recording;
     const { end: _, ...kept } = report.value;
@@ -105,9 +121,17 @@ export function start(next: Start): void {
     silentSeconds.value = undefined;
     failure.value = undefined;
     stepLog.value = [];
+    newRestart.value = undefined;
   });
+  connectSession();
+}
+
+function connectSession(): void {
+  for (const id of terminalIds) screens[id].reset();
   source.connect((request) => send({ type: "request", request }));
 }
+
+const currentTimeline = (): Timeline => ({ recording: currentRecording(), allowsCode: started.peek().allowsCode });
 
 export function act(input: Input): void {
   inputs.push(input);
@@ -119,7 +143,7 @@ export function step(): void {
   send({ type: "step" });
 }
 
-/** Going back replays the session from its start, and pauses. */
+/** Going back replays the session from its start or from a restart, and pauses. */
 export function seek(target: Target): void {
   const { timeMs = 0, steps = 0 } = report.value.position ?? {};
   const { applied = 0 } = report.value;
@@ -151,16 +175,30 @@ function onMessage(message: WorkerMessage): void {
   else if (message.type === "failure") failure.value = `The simulation failed: ${message.message}`;
   else if (message.type === "step") stepLog.value = [message, ...stepLog.value].slice(0, shownStepsMax);
   else if (message.type === "lesson") startLesson([{ type: "script", text: message.script }, ...inputs.slice(message.handledCount + 1)]);
-  else {
-    silentSeconds.value = 0;
-    if (message.changes.originMs !== undefined) performance.mark("nodes-ready");
-    batch(() => {
-      report.value = { ...report.value, ...message.changes };
-      failure.value = undefined;
-      if (report.value.progress === undefined) isLoading.value = false;
-    });
-    for (const id of terminalIds) if (message.outputs[id] !== "") screens[id].write(message.outputs[id]);
+  else if (message.type === "checkpoint") writeLatestCheckpoint(currentTimeline(), message.checkpoint);
+  else if (message.type === "restarted") {
+    writeRestartCheckpoint(currentTimeline(), message.checkpoint);
+    connectSession();
+  } else onReport(message);
+}
+
+function onReport({ changes, outputs }: WorkerMessage & { type: "report" }): void {
+  silentSeconds.value = 0;
+  if (changes.originMs !== undefined) performance.mark("nodes-ready");
+  batch(() => {
+    report.value = { ...report.value, ...changes };
+    failure.value = undefined;
+    if (report.value.progress === undefined && isLoading.value) {
+      isLoading.value = false;
+      performance.mark("session-loaded");
+    }
+  });
+  for (const id of terminalIds) if (outputs[id] !== "") screens[id].write(outputs[id]);
+  if (offered !== undefined && (changes.actions?.length ?? 0) > offered.applied) {
+    writeRestartCheckpoint(currentTimeline(), offered);
+    newRestart.value = { interrupted: offered.state.lab.pods.interrupted };
   }
+  offered = undefined;
 }
 
 effect(() => send({ type: "speed", speed: effectiveSpeed.value }));
