@@ -49,7 +49,7 @@ export interface VirtualLab {
   readonly clock: Clock;
   /** The number of events that have run. */
   readonly steps: number;
-  /** The number of writes to the store since this lab started, apart from those to Leases. */
+  /** The number of writes to objects since this lab started, apart from Leases and Nodes, which have heartbeats. */
   readonly changeCount: number;
   /** Its calls are part of the simulation: they need virtual time, suffer faults and change the trace. */
   readonly user: UserAccess;

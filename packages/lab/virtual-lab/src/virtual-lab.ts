@@ -15,10 +15,13 @@ import { Incarnation } from "./kernel/incarnation.js";
 import { LabLoop } from "./kernel/lab-loop.js";
 import { Nodes } from "./nodes.js";
 import { createObserver } from "./observer.js";
-import { keyRoot, Mirror } from "./store/mirror.js";
+import { Mirror } from "./store/mirror.js";
 import { connectStore, saveBackup } from "./store/store-client.js";
 import { createStoreHosts } from "./store/store-host.js";
 import type { VirtualLab, VirtualLabOptions } from "./types.js";
+
+/** The objects that an idle cluster does not write. */
+const changingKeys = /^\/registry\/(?!(leases|masterleases|minions)\/)/;
 
 /** Resolves when the nodes are Ready. With a checkpoint, it resolves when all processes have started, and rejects if they cannot. */
 export async function startVirtualLab(options: VirtualLabOptions): Promise<VirtualLab> {
@@ -46,7 +49,7 @@ export async function startVirtualLab(options: VirtualLabOptions): Promise<Virtu
   await loop.run(loop.nowMs);
 
   let changeCount = 0;
-  mirror.listeners.add(({ key }) => void (changeCount += Number(!key.startsWith(`${keyRoot}leases/`))));
+  mirror.listeners.add(({ key }) => void (changeCount += Number(changingKeys.test(key))));
   const user = new Incarnation(loop, "user");
   const link = new APILink(user, servers);
   const observer = createObserver(servers, mirror, lab);

@@ -151,6 +151,20 @@ it(
 );
 
 it(
+  "counts no change in an idle cluster, so that it takes few checkpoints",
+  async () => {
+    await wait(20_000);
+    const { lab } = player.session;
+    const before = lab.changeCount;
+    await wait(20_000);
+    expect(lab.changeCount).toBe(before);
+    await run("kubectl create configmap one");
+    expect(lab.changeCount).toBe(before + 1);
+  },
+  timeoutMs,
+);
+
+it(
   "replays if a checkpoint cannot be restored",
   async () => {
     await run("lenj partition node-1; lenj heal node-1 node-2");
