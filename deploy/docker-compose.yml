@@ -33,7 +33,7 @@ x-node: &node
     LAB_RANGES: 10.200.0.0/16,10.96.0.0/16,10.244.0.0/16
     CLUSTER_DNS: 10.200.0.53
     RUNTIME_COMMAND: |-
-      --max-semi-space-size=2
+      --max-semi-space-size=1
       dist/programs/runtime.js
       --listen=unix:///run/lenj/runtime.sock
       --state=/run/lenj/runtime
