@@ -133,10 +133,8 @@ describe("plans", () => {
     ]);
   });
 
-  it("share a run only with plans that have ended before, and whose faults erase the same memory", () => {
-    const plans = plan({
-      writes: [2, 3, 12, 13, 14, 15, 22].map((revision) => write(revision < 10 ? "update" : "create", `kind${revision}`, revision)),
-    });
+  it("share a run only with plans of their kind that have ended before", () => {
+    const plans = plan({ writes: [2, 3, 12, 13, 22].map((revision) => write("create", `kind${revision}`, revision)) });
     const all = arrangeSeries(plans);
     expect(
       all
@@ -147,12 +145,8 @@ describe("plans", () => {
     expect(all[0]).toContain(plans[0]);
     const pairs = all.flatMap((series) => series.slice(1).map((next, index) => [series[index] as Candidate, next] as const));
     expect(pairs.map(([, { kind }]) => kind)).toEqual(expect.arrayContaining(["crash-after", "stale-restart"]));
-    const erasedBy = ({ kind }: Candidate): string =>
-      /^(crash-|missed-)/.test(kind) ? "the process" : /^(lost-|server-|conflict|throttle|lagging-)/.test(kind) ? "nothing" : kind;
-    const mixed = pairs.filter(([first, next]) => first.kind !== next.kind);
-    expect(new Set(mixed.map(([first]) => erasedBy(first)))).toEqual(new Set(["the process", "nothing"]));
     for (const [first, next] of pairs) {
-      expect([erasedBy(first), first.endsEarly]).toEqual([erasedBy(next), true]);
+      expect(first).toMatchObject({ kind: next.kind, endsEarly: true });
       if (first.kind === "stale-restart") expect(first.lastStep).toBeLessThanOrEqual(next.lastStep);
       else expect([first.step, first.lastStep < next.step]).toEqual([first.lastStep, true]);
     }

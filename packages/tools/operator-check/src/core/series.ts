@@ -1,8 +1,7 @@
 // Lets plans share a run, because most of a run's time goes into the steps before its fault.
 //
 // S1. A plan starts only after the operator has recovered from the previous one, so each fault meets the reference state.
-// S2. The faults of a series erase the same part of the operator's memory, so a restart or a new list never hides what a milder fault
-//     has left there.
+// S2. The plans of a series are of one kind, so a restart never erases what another kind of fault has left in the operator's memory.
 // S3. A plan that must be followed to the last step is the last of its series. So is one that may rightly end in an earlier state.
 // S4. If the process survives the fault, the run goes on to the last step, because a dead worker or a held lock shows only then.
 import type { Plan } from "./plan.js";
@@ -15,19 +14,10 @@ const isRestart = ({ kind }: Plan): boolean => kind === "stale-restart";
 
 export const keepsProcess = ({ kind }: Plan): boolean => !/^(crash-.*|stale-restart|missed-states|two-leaders)$/.test(kind);
 
-/** The kinds that may share a run: those that erase nothing, and those that only restart the process. Each other kind is by itself. */
-const families: readonly (readonly Plan["kind"][])[] = [
-  ["lost-response", "server-error", "conflict", "throttle", "lagging-watch"],
-  ["crash-before", "crash-after", "missed-states"],
-];
-
-const areAlike = (a: Plan, b: Plan): boolean =>
-  a.kind === b.kind || families.some((kinds) => kinds.includes(a.kind) && kinds.includes(b.kind));
-
 export const toLastStep = <T extends Plan>(plan: T): T => ({ ...plan, endsEarly: false });
 
 function canPrecede(plan: Plan, next: Plan): boolean {
-  if (!plan.endsEarly || plan.obstacle || next.obstacle || !areAlike(plan, next)) return false;
+  if (!plan.endsEarly || plan.obstacle || next.obstacle || plan.kind !== next.kind) return false;
   return isRestart(plan) ? plan.lastStep <= next.lastStep : plan.step === plan.lastStep && plan.lastStep < next.step;
 }
 

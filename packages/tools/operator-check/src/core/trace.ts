@@ -95,10 +95,8 @@ export interface Trace {
   readonly staleReadable: readonly string[];
   readonly hasLeaderElection: boolean;
   readonly accesses: readonly Access[];
-  /** How many plans of its series ended without a symptom. What follows is about the next one, if there is one. */
+  /** How many plans of its series have passed. What follows is about the next one, if there is one. */
   readonly passedCount: number;
-  /** The IDs of those among them whose request never came. They are not judged yet. */
-  readonly missed?: readonly string[];
   readonly isTriggered: boolean;
   readonly symptoms: readonly Symptom[];
   /** In a reference run, the stage of each symptom, by its key. */

@@ -292,61 +292,6 @@ describe("a campaign", () => {
     timeoutMs,
   );
 
-  /** Only in the reference runs does it write in step 2, where it makes a change and reverts it. A failure may make it ignore step 3. */
-  const withRareWrites = (isCorrect: boolean): string => {
-    for (const name of ["processes", "faults"]) rmSync(join(directory, name), { force: true });
-    return writeCheck(
-      `const fs = require("fs");
-      fs.appendFileSync("processes", ".");
-      const isReference = fs.statSync("processes").size <= 3;
-      let isStuck = false;
-      call("GET", "?watch=true").then((events) =>
-        require("readline").createInterface({ input: events }).on("line", async (line) => {
-          const { name } = JSON.parse(line).object.metadata;
-          if (name === "m" && isReference)
-            for (const data of [{ x: "1" }, undefined]) await call("PUT", "/a1", { metadata: { name: "a1" }, data });
-          for (const copy of { a: ["a1", "a2", "a3"], z: isStuck ? [] : ["z1"] }[name] ?? [])
-            while ((await call("POST", "", { metadata: { name: copy } })).statusCode === 500) {
-              fs.appendFileSync("faults", " " + process.pid + ":" + copy);
-              isStuck = ${!isCorrect} && /a[23]/.test(copy);
-            }
-        }));`,
-      { steps: ["a", "m", "z"].map((name) => ({ apply: { apiVersion: "v1", kind: "ConfigMap", metadata: { name } } })) },
-    );
-  };
-
-  itNeeding(
-    ["linuxX64"],
-    "continues a run after a plan whose request never comes, and gives that plan runs of its own",
-    async () => {
-      const { plans, runCount } = await runCampaign(await loadCheck(withRareWrites(true)), { faults: ["server-error"] });
-      expect(plans.map(({ step, outcome }) => `${step + 1} ${outcome}`).sort()).toEqual([
-        "1 passed",
-        "1 passed",
-        "1 passed",
-        "2 not-triggered",
-        "2 not-triggered",
-        "3 passed",
-      ]);
-      expect(readFileSync(join(directory, "faults"), "utf8")).toMatch(/ (\d+):a[23].* \1:z1/);
-      // Three reference runs, three series, and two attempts for each plan of step 2.
-      expect(runCount).toBe(10);
-    },
-    timeoutMs,
-  );
-
-  itNeeding(
-    ["linuxX64"],
-    "follows a damaged process to the last step, although the request of the next plan never comes",
-    async () => {
-      const { plans } = await runCampaign(await loadCheck(withRareWrites(false)), { faults: ["server-error"] });
-      expect(plans.flatMap(({ id, outcome }) => (outcome === "failed" ? id : []))).toEqual(
-        [2, 3].map((number) => `server-error:1:create:configmaps:${number}`),
-      );
-    },
-    timeoutMs,
-  );
-
   it(
     "leaves a plan undecided if a wait in real time does not fit the budget",
     async () => {

@@ -225,10 +225,7 @@ class Campaign {
     );
   }
 
-  /**
-   * The first plan that does not pass is judged alone, as is each whose request never came. Those after it get another run, as do those
-   * before it that may have caused that.
-   */
+  /** The first plan that does not pass is judged alone. Those after it get another run, as do those before it that may have caused that. */
   async #judgeSeries(series: readonly Plan[], rank: number, onVerdict: (plan: Plan, verdict: Verdict) => void): Promise<void> {
     const [first, ...others] = series;
     if (first === undefined) return;
@@ -238,14 +235,12 @@ class Campaign {
     const passedCount = trace?.passedCount ?? 0;
     for (const plan of series.slice(0, passedCount + 1))
       this.#addDuration(plan, Math.round((reply?.durationMs ?? 0) / Math.min(passedCount + 1, series.length)));
-    const missed = series.filter(({ id }) => trace?.missed?.includes(id));
-    const recovered = series.slice(0, passedCount).filter((one) => !missed.includes(one));
-    const [plan, ...rest] = series.slice(passedCount);
+    const [recovered, [plan, ...rest]] = [series.slice(0, passedCount), series.slice(passedCount)];
     if (plan !== undefined && (keepsProcess(plan) || !trace?.isTriggered)) rest.unshift(...recovered.map(toLastStep));
     else for (const one of recovered) onVerdict(one, { outcome: "passed" });
-    const judgeAlone = async (one: Plan, shared?: Trace): Promise<void> =>
-      onVerdict(one, shared?.isUndecided ? undecided : await this.#judge(one, rank, true, shared?.isTriggered ? shared : undefined));
-    await Promise.all([...missed.map((one) => judgeAlone(one)), plan && judgeAlone(plan, trace), this.#judgeSeries(rest, rank, onVerdict)]);
+    if (plan === undefined) return;
+    const verdict = trace?.isUndecided ? undecided : this.#judge(plan, rank, true, trace?.isTriggered ? trace : undefined);
+    await Promise.all([Promise.resolve(verdict).then((one) => onVerdict(plan, one)), this.#judgeSeries(rest, rank, onVerdict)]);
   }
 
   #addDuration({ id }: Plan, durationMs: number): void {

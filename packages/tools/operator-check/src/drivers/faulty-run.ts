@@ -3,7 +3,7 @@
 // U1. Each stage is judged when it has settled, because a later step may hide the damage. The first stage with symptoms ends a faulty run.
 // U2. A state that matches the reference is accepted at once. A state that differs is accepted only after the operator's timers had time.
 // U3. A run that differs before its first fault continues without faults, as one more sample of what varies.
-// U4. The first plan with a symptom or a difference ends the run. A plan whose request never comes does not.
+// U4. The first plan that does not pass ends the run.
 // U5. A command may test what the operator does outside the cluster, so no state shows that the stages before it are finished. They get
 //     the time of U2 if that can be skipped, and in the last confirmation. Otherwise a command that fails gets it, and another attempt.
 import type { Names } from "../core/names.js";
@@ -43,7 +43,6 @@ const commandMsMin = 3_000;
 export class FaultyRun extends Run {
   #injector: Injector;
   #passedCount = 0;
-  readonly #missed: string[] = [];
   readonly #stages: Stage[] = [];
   readonly #accepted = new Set<string>();
   #skippedStep: number | undefined;
@@ -66,15 +65,21 @@ export class FaultyRun extends Run {
   async execute(): Promise<Trace> {
     const { operator } = this;
     const { recorder, check } = operator;
-    let [isUndecided, isComplete] = [false, false];
+    let isUndecided = false;
     try {
       await this.#injector.awaitReaction(undefined, false);
       for (const steps of stagesOf(check.steps)) {
         await this.#executeStage(steps);
         while (this.#beginNextPlan()) if (await this.#injector.afterStage(steps[0])) await this.#judge();
-        if (this.#isOver(steps[0])) break;
+        const { isTriggered, plan } = this.#injector;
+        if (isTriggered ? this.#symptoms().length > 0 : this.#divergence && this.#passedCount > 0) break;
+        if (
+          steps[0] >= plan.lastStep &&
+          ((plan.endsEarly && !keepsProcess(plan)) || !isTriggered || this.#hasOtherHistory()) &&
+          !this.#divergence
+        )
+          break;
       }
-      isComplete = true;
     } catch (error) {
       if (error instanceof StepError)
         recorder.report({ oracle: "step-failed", subject: this.titleOf(operator.step), message: error.message, fields: [] });
@@ -83,15 +88,13 @@ export class FaultyRun extends Run {
       else if (error.subject !== undefined)
         recorder.report({ oracle: "hot-loop", subject: error.subject, message: error.message, fields: [] });
     }
-    const [{ isTriggered, plan }, symptoms] = [this.#injector, this.#symptoms()];
+    const [{ isTriggered }, symptoms] = [this.#injector, this.#symptoms()];
     const isSample = !isTriggered && this.#passedCount === 0;
-    const isMissed = !isTriggered && !isSample && isComplete && this.#isClean();
-    const passedCount = this.#passedCount + Number(isMissed || (isTriggered && symptoms.length === 0 && !isUndecided));
+    const passedCount = this.#passedCount + Number(isTriggered && symptoms.length === 0 && !isUndecided);
     const stages = isSample ? this.#stages : [];
     return this.trace({
       stages,
       passedCount,
-      missed: isMissed ? [...this.#missed, plan.id] : this.#missed,
       isTriggered,
       isUndecided,
       divergence: isSample ? this.#divergence : undefined,
@@ -100,20 +103,6 @@ export class FaultyRun extends Run {
       evidence: this.#evidence,
       accepted: [...this.#accepted],
     });
-  }
-
-  #isClean(): boolean {
-    return this.#divergence === undefined && this.#symptoms().length === 0;
-  }
-
-  /** Called when the stage of this step has been judged. */
-  #isOver(step: number): boolean {
-    const { isTriggered, plan } = this.#injector;
-    if (!this.#isClean() && (isTriggered || this.#passedCount > 0)) return true;
-    if (step < plan.lastStep || this.#divergence !== undefined) return false;
-    if (isTriggered) return (plan.endsEarly === true && !keepsProcess(plan)) || this.#hasOtherHistory();
-    // The process that survived an earlier fault of the series must still be followed to the last step.
-    return !(keepsProcess(plan) && this.#passedCount > this.#missed.length);
   }
 
   /** The state is right only because the operator missed a step, so the reference does not tell what must follow. */
@@ -128,13 +117,12 @@ export class FaultyRun extends Run {
     );
   }
 
-  /** Returns false unless the current plan has ended without a symptom and another follows. */
+  /** Returns false unless the current plan has passed and another follows. */
   #beginNextPlan(): boolean {
     const { operator, quiescence, fault } = this;
     const { plan, isTriggered } = this.#injector;
     const next = fault.series[this.#passedCount + 1];
-    if (next === undefined || operator.step < plan.lastStep || !this.#isClean()) return false;
-    if (!isTriggered) this.#missed.push(plan.id);
+    if (next === undefined || !isTriggered || operator.step < plan.lastStep || this.#symptoms().length > 0) return false;
     this.#passedCount++;
     this.#injector = new Injector(next, fault.reference, fault.names, operator, quiescence);
     return true;

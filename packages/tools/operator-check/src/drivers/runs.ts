@@ -123,12 +123,12 @@ export class Runs {
       const delayMs = Math.max(delays.resyncMs, delays.retryMs);
       const skipMs = Math.max(check.recoveryMs, 2 * delayMs);
       const quietMs = isLastConfirmation ? skipMs : Math.min(skipMs, Math.max(realRecoveryMsMin, 2 * delayMs));
-      const lateMs = Math.max(delays.resyncMs, ...series.map(({ kind }) => this.#retryMs.get(kind) ?? 0));
+      const lateMs = Math.max(delays.resyncMs, this.#retryMs.get(series[0].kind) ?? 0);
       const lookAheadMs = this.#looksAhead ? Math.min(check.recoveryMs, Math.max(lookAheadMsMin, 1.25 * lateMs)) : 0;
       const recovery = { quietMs, skipMs, skips: isLastConfirmation ? "exact" : "usual", deadlineMs } as const;
       return { quietMs: check.quietMs, lookAheadMs, fault: { series, names, reference, recovery, isLastConfirmation } };
     });
-    if (reply !== undefined && "trace" in reply) this.#learn(reply.trace, series);
+    if (reply !== undefined && "trace" in reply) this.#learn(reply.trace, series[0]);
     return reply;
   }
 
@@ -136,12 +136,13 @@ export class Runs {
     return stages.length === this.reference.stages.length;
   }
 
-  #learn(trace: Trace, series: Fault["series"]): void {
-    const { passedCount, missed = [], divergence, delayMsMax } = trace;
-    const passed = passedCount === series.length ? series.filter(({ id }) => !missed.includes(id)) : [];
-    for (const { kind } of passed) this.#retryMs.set(kind, Math.max(this.#retryMs.get(kind) ?? 0, delayMsMax));
-    this.delays.retryMs = Math.max(0, ...this.#retryMs.values());
-    if (!(divergence || series[0].kind === "none") || !this.#isComplete(trace)) return;
+  #learn(trace: Trace, plan: Plan): void {
+    const { isTriggered, symptoms, isUndecided, divergence, delayMsMax } = trace;
+    if (isTriggered && symptoms.length === 0 && !isUndecided) {
+      this.#retryMs.set(plan.kind, Math.max(this.#retryMs.get(plan.kind) ?? 0, delayMsMax));
+      this.delays.retryMs = Math.max(...this.#retryMs.values());
+    }
+    if (!(divergence || plan.kind === "none") || !this.#isComplete(trace)) return;
     this.samples.push({ ...trace, symptoms: [] });
     if (divergence) this.reference = learnReference(this.samples);
   }
@@ -166,12 +167,12 @@ export class Runs {
       );
     });
     if (reply === undefined) return undefined;
-    const { passedCount, missed, isTriggered, divergence, symptoms } = "trace" in reply ? reply.trace : ({} as Partial<Trace>);
+    const { passedCount, isTriggered, divergence, symptoms } = "trace" in reply ? reply.trace : ({} as Partial<Trace>);
     debug(
       "%s %d ms %j",
       id ?? "reference",
       reply.durationMs,
-      "error" in reply ? reply : { passedCount, missed, isTriggered, divergence, symptoms },
+      "error" in reply ? reply : { passedCount, isTriggered, divergence, symptoms },
     );
     if ("error" in reply) return reply;
     const { accesses, accepted, clockProblem, blockedStep } = reply.trace;
