@@ -6,7 +6,9 @@ import { Browser } from "./browser.js";
 import { eventually, repository, run } from "./lab.js";
 
 const timeoutMs = 300_000;
-const url = `${pathToFileURL(`${repository}dist/playground/index.html`).href}#/nodes`;
+/** Its own, because playground.int.test.ts deletes the usual one. */
+const page = `${repository}dist/test/playground-work.html`;
+const url = `${pathToFileURL(page).href}#/nodes`;
 const screen = ".dock .xterm-rows";
 
 /** Enters lines in the terminal, and waits for their output. */
@@ -59,7 +61,7 @@ describeNeeding(["chromium"], "the playground", () => {
   }
 
   beforeAll(async () => {
-    expect(await run(process.execPath, [`${repository}scripts/dist/playground.js`], { timeoutMs })).toMatchObject({ code: 0 });
+    expect(await run(process.execPath, [`${repository}scripts/dist/playground.js`, page], { timeoutMs })).toMatchObject({ code: 0 });
   }, timeoutMs);
   beforeEach(async () => {
     browser = await Browser.open("about:blank", { size: [1280, 800] });
