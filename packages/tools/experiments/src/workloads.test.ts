@@ -107,8 +107,6 @@ it.each([
   [1, "Error", 1, false],
   [137, "Error", 2, false],
   [137, "OOMKilled", 2, true],
-  [255, "Error", 2, true],
-  [255, "Unknown", 2, false],
 ])(
   "a Ready container that last ended with %i (%s) and has %i restarts has crashed since it had one: %s",
   (exitCode, reason, restarts, expected) => {

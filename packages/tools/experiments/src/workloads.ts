@@ -166,12 +166,8 @@ export function withoutFalseCompletions(now: WorkloadObjects, signalled: Readonl
 
 /** 0, SIGKILL and SIGTERM. */
 const orderlyExitCodes = [0, 137, 143];
-
-/** A runtime gives the reason "Unknown" to a container that went down with its node. Its successor is watched as after a SIGKILL. */
-function hasCrashed({ lastState }: corev1.ContainerStatus): boolean {
-  const { reason, exitCode = 0 } = lastState?.terminated ?? {};
-  return reason === "OOMKilled" || (reason !== "Unknown" && !orderlyExitCodes.includes(exitCode));
-}
+const hasCrashed = ({ lastState }: corev1.ContainerStatus): boolean =>
+  lastState?.terminated?.reason === "OOMKilled" || !orderlyExitCodes.includes(lastState?.terminated?.exitCode ?? 0);
 
 /** Whether a container has crashed by itself since `before`. If it is Ready now, it may be between two crashes. */
 export function hasCrashedSince(before: WorkloadObjects, now: WorkloadObjects): boolean {
