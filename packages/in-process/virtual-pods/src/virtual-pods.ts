@@ -22,8 +22,6 @@ export interface SavedPods {
   readonly images: readonly (readonly [name: string, source: string])[];
   readonly sharedVolumes: FileTree;
   readonly nodes: readonly SavedNode[];
-  /** The pods, as NAMESPACE/NAME, with a process that cannot be continued, such as a script. */
-  readonly interrupted: readonly string[];
 }
 
 export class VirtualPods {
@@ -53,15 +51,14 @@ export class VirtualPods {
     return startDNS(this.#network.host(address), ports);
   }
 
-  /** Changes nothing. Undefined in the instant in which a container starts or exits. */
+  /** Changes nothing. Undefined while a container starts or exits, or has a process that cannot be continued, such as a script. */
   save(): SavedPods | undefined {
     const running = this.#nodes.flatMap(({ runtime }) => runtime.running);
-    if (running.some(({ container }) => !container.main.isRunning)) return undefined;
+    if (running.some(({ main }) => !main.isSavedWhole)) return undefined;
     return {
       images: [...this.images.defined],
       sharedVolumes: this.#sharedVolumes.copyTree(),
       nodes: this.#nodes.map((node) => node.save()),
-      interrupted: [...new Set(running.flatMap(({ pod, container }) => (container.main.isSavedWhole ? [] : pod)))].sort(),
     };
   }
 

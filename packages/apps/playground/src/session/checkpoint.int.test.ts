@@ -50,18 +50,17 @@ it(
       kubectl run custom --image=lenj.local/web:2 --env=PORT=9000; lenj learn check 1
       kubectl apply -f examples/deployment.yaml -f examples/service.yaml
       echo 'let n = 0; listen(8080, () => "visit " + ++n)' > counter.js; lenj image define counter:1 counter.js
-      kubectl run counter --image=counter:1; kubectl run redis --image=redis
+      kubectl run redis --image=redis
       kubectl run slow --image=lenj.local/web:1 -- sh -c 'sleep 5; export VERSION=late; exec node /app/server.mjs'
       kubectl run done --image=busybox --restart=Never -- echo finished
       kubectl rollout status deployment/web; sleep 10
       kubectl exec redis -- redis-cli set order 42
       kubectl exec slow -- sh -c 'echo draft > /tmp/draft; wget -qO- --post-data= http://localhost:8080/unhealthy'
-      kubectl exec counter -- wget -qO- http://localhost:8080/
       kubectl run sleeper --image=busybox --restart=Never -- sleep 60; sleep 40
       etcdctl put /mine value; rm examples/pod.yaml; mkdir -p empty; cd /tmp; alias k=kubectl; COLOR=blue`);
     await player.act({ type: "line", terminal: 2, text: "kubectl get configmaps -w" });
     await wait(500);
-    const describe = `k get pods custom counter redis slow done -o yaml; k get deployments,replicasets,services,endpointslices -o yaml
+    const describe = `k get pods custom redis slow done -o yaml; k get deployments,replicasets,services,endpointslices -o yaml
       k get pods -l app=web -o yaml; k logs done; k logs redis; k logs custom
       k exec redis -- redis-cli get order; k exec slow -- sh -c 'cat /tmp/draft; wget -qO- http://localhost:8080/healthz'
       etcdctl get /mine; find /home; pwd; echo $COLOR; k config view; lenj learn list; lenj image list`;
@@ -71,13 +70,12 @@ it(
     const { originMs } = player.session;
 
     const checkpoint = await reload();
-    expect(checkpoint.state.lab.pods.interrupted).toEqual([expect.stringMatching(/\/counter$/)]);
-    expect(player.session.terminal.takeOutput()).toMatch(/Started containers.*continues from a checkpoint.*\/counter\./s);
+    expect(player.session.terminal.takeOutput()).toMatch(/Started containers.*continues from a checkpoint/s);
     expect([player.session.learnHost.state.read(), player.session.originMs]).toEqual([learnState, originMs]);
     await wait(30_000);
     expect(await run(describe)).toBe(before);
     expect(await run("k get pod sleeper")).toContain("Completed");
-    expect(await run("k exec counter -- wget -qO- http://localhost:8080/")).toBe("visit 1");
+    expect(await run("k run counter --image=counter:1; sleep 5; k exec counter -- wget -qO- http://localhost:8080/")).toMatch(/visit 1$/);
     expect(await run("k exec slow -- sh -c 'wget -qO- http://localhost:8080/; wget -qO- http://web/'")).toMatch(/version late.*from web-/s);
     await run("k create configmap afterwards");
     expect(player.session.terminals[2].takeOutput()).toMatch(/Starting again: kubectl get configmaps -w.*afterwards/s);
@@ -137,6 +135,8 @@ it(
       ["sleep 3; touch late", "true"],
       ["sleep 3 &", "true"],
       ["lenj kill store-1 --hold; lenj kill store-2 --hold", "lenj start store-1; lenj start store-2"],
+      ["kubectl run loop --image=busybox -- sh -c 'while true; do sleep 1; done'", "kubectl delete pod loop --now"],
+      ["echo 'listen(80, () => 1)' > a.js; lenj image define a:1 a.js; kubectl run a --image=a:1", "kubectl delete pod a --now"],
       ["lenj throttle scheduler-1", "lenj clear --all"],
     ] as const) {
       await player.act({ type: "line", text: start });

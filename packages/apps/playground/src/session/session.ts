@@ -36,7 +36,7 @@ import { forwardPortIn } from "../terminal/port-forward.js";
 import { type Program, runProgram } from "../terminal/program.js";
 import { clearScreen, type SavedTerminal, secondTerminalEnv, Terminal, terminalOf } from "../terminal/terminal.js";
 import { type Content, HomeFiles, home, type Texts } from "./home.js";
-import { describeRestart } from "./restart-notice.js";
+import { restartNotice } from "./restart-notice.js";
 
 export interface SessionOptions {
   readonly seed: number;
@@ -246,7 +246,7 @@ export class Session {
     for (const image of saved.silencedImages) this.#imageNotices.silenced.add(image);
     if (saved.experiment !== undefined) this.experiments.restore(saved.experiment);
     this.refusedCode = saved.refusedCode;
-    this.terminals[1].restore(saved.terminals[1], describeRestart(saved.lab.pods.interrupted));
+    this.terminals[1].restore(saved.terminals[1], restartNotice);
     this.terminals[2].restore(saved.terminals[2], "");
   }
 

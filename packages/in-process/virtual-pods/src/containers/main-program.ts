@@ -1,6 +1,6 @@
 // Follows a container's first process through `exec`, so that a checkpoint can continue the program that it has become.
 //
-// M1. Only a program that keeps all its state in `memoryOf` is continued. Any other starts again with the container's command.
+// M1. Only a program that keeps all its state in `memoryOf` can be continued.
 import type { Command, Process } from "@lenj/shell/process";
 
 export interface SavedProgram extends Pick<Process, "env" | "cwd"> {
@@ -18,14 +18,9 @@ export class MainProgram {
   /** The commands that the first process has been. Each waits for the next. */
   #chainLength = 0;
 
-  /** False just before its start and just after its exit. */
-  get isRunning(): boolean {
-    return this.#chainLength > 0;
-  }
-
-  /** Whether `save` has everything that runs in the container. */
+  /** Whether `save` has everything that runs in the container. False just before its start and just after its exit. */
   get isSavedWhole(): boolean {
-    return this.#memory !== undefined && this.#runningCount === this.#chainLength;
+    return this.#memory !== undefined && this.#chainLength > 0 && this.#runningCount === this.#chainLength;
   }
 
   onStart(identity: Identity, saved: SavedProgram | undefined): void {

@@ -87,11 +87,8 @@ export class VirtualRuntime extends MemoryRuntime<Container> {
     return id;
   }
 
-  /** The running containers, with their pods as NAMESPACE/NAME. */
-  get running(): { readonly pod: string; readonly container: Container }[] {
-    return this.all().flatMap(({ namespace, name, containers }) =>
-      containers.flatMap(({ id, state }) => (state === "running" ? { pod: `${namespace}/${name}`, container: this.workloadOf(id) } : [])),
-    );
+  get running(): Container[] {
+    return this.all().flatMap(({ containers }) => containers.flatMap(({ id, state }) => (state === "running" ? this.workloadOf(id) : [])));
   }
 
   save(): SavedRuntime {

@@ -4,7 +4,7 @@ import { Dialog } from "@lenj/dashboard/page/ui/dialog";
 import { YamlEditor } from "@lenj/dashboard/page/ui/yaml-editor";
 import type { ComponentChildren } from "preact";
 import { useState } from "preact/hooks";
-import { describeRestart } from "../../session/restart-notice.js";
+import { restartNotice } from "../../session/restart-notice.js";
 import { dialog } from "../state/layout.js";
 import { allowCode, isShared, leaveSharedSession, problem } from "../state/sessions.js";
 import {
@@ -12,10 +12,10 @@ import {
   busySeconds,
   currentStep,
   failure,
+  hasNewRestart,
   isInPast,
   isLoading,
   isPaused,
-  newRestart,
   reported,
   seek,
   seekBeforeAction,
@@ -107,12 +107,12 @@ function undo(): void {
 }
 
 function RestartBanner() {
-  if (newRestart.value === undefined) return null;
+  if (!hasNewRestart.value) return null;
   // The recording that this worker was started with has neither the restart nor later actions.
   const replay = reported("actions")?.at(-1)?.input.type === "restart" && { "Replay instead": () => start(started.value) };
   return (
-    <Banner tone="warn" actions={{ ...replay, Dismiss: () => (newRestart.value = undefined) }}>
-      {describeRestart(newRestart.value.interrupted)}
+    <Banner tone="warn" actions={{ ...replay, Dismiss: () => (hasNewRestart.value = false) }}>
+      {restartNotice}
     </Banner>
   );
 }

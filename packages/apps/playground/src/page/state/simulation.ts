@@ -39,8 +39,8 @@ export const isLoading = signal(true);
 export const failure = signal<string | undefined>(undefined);
 /** The latest single steps. */
 export const stepLog = signal<readonly { readonly steps: number; readonly timeMs: number; readonly event: string }[]>([]);
-/** Set if this worker has added a restart to the timeline. */
-export const newRestart = signal<{ readonly interrupted: readonly string[] } | undefined>(undefined);
+/** Whether this worker has added a restart to the timeline. */
+export const hasNewRestart = signal(false);
 export const screens: Readonly<Record<TerminalId, Screen>> = { 1: createScreen(), 2: createScreen() };
 
 const report = signal<Partial<Report>>({});
@@ -121,7 +121,7 @@ export function start(next: Start, { mayRestart = false } = {}): void {
     silentSeconds.value = undefined;
     failure.value = undefined;
     stepLog.value = [];
-    newRestart.value = undefined;
+    hasNewRestart.value = false;
   });
   connectSession();
 }
@@ -196,7 +196,7 @@ function onReport({ changes, outputs }: WorkerMessage & { type: "report" }): voi
   for (const id of terminalIds) if (outputs[id] !== "") screens[id].write(outputs[id]);
   if (offered !== undefined && (changes.actions?.length ?? 0) > offered.applied) {
     writeRestartCheckpoint(currentTimeline(), offered);
-    newRestart.value = { interrupted: offered.state.lab.pods.interrupted };
+    hasNewRestart.value = true;
   }
   offered = undefined;
 }
