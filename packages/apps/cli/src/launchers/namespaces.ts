@@ -60,7 +60,8 @@ async function start(request: StartRequest): Promise<Lab> {
 }
 
 async function complete(lab: Lab, say: Progress): Promise<void> {
-  const built = await ensureBuiltInImages(new ImageStore(`${lab.paths.state}/registry`), openUserCache());
+  const trees = lab.config.containerRuntime === "embedded" ? `${lab.paths.hosts}/images` : undefined;
+  const built = await ensureBuiltInImages(new ImageStore(`${lab.paths.state}/registry`), openUserCache(), trees);
   if (built.length > 0) say(`built images from this host's binaries: ${built.join(", ")}`);
 }
 

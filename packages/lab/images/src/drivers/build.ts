@@ -75,8 +75,8 @@ const programs = [
   "xargs",
 ];
 
-/** Builds whatever image the store lacks. Returns the names that it made. */
-export async function ensureBuiltInImages(store: ImageStore, cache?: ImageStore): Promise<string[]> {
+/** Builds whatever image the store lacks. Returns the names that it made. `trees`: see cached-layer.ts. */
+export async function ensureBuiltInImages(store: ImageStore, cache?: ImageStore, trees?: string): Promise<string[]> {
   // The images are the host's node binary and what is listed here: another node or list means other images.
   const recipe = createHash("sha256")
     .update([process.execPath, ...programs].join())
@@ -84,7 +84,7 @@ export async function ensureBuiltInImages(store: ImageStore, cache?: ImageStore)
     .update(readApplication("web/wget.mjs"))
     .update(readApplication("web/nslookup.mjs"));
   // A lab that has names and lacks these images may have lost them to damage, which a link to the cache would share.
-  const source = { store, cache: Object.keys(store.names()).length === 0 ? cache : undefined };
+  const source = { store, trees, cache: Object.keys(store.names()).length === 0 ? cache : undefined };
   const makeLayers = async (): Promise<Descriptor[]> => [
     await provideLayer({ ...source, recipe: describeBase(), make: () => layerOf(store, addBase) }),
     layerOf(store, addApplication),

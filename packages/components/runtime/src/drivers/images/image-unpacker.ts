@@ -37,7 +37,7 @@ const progressBytes = 1024 * 1024;
 export const hexOf = (digest: string): string => digest.slice("sha256:".length);
 
 /** U1. */
-export function layerKeysOf(layers: readonly RemoteLayer[]): string[] {
+export function layerKeysOf(layers: readonly Pick<RemoteLayer, "diffID">[]): string[] {
   const chain = createHash("sha256");
   return layers.map(({ diffID }) =>
     chain

@@ -33,8 +33,10 @@ export function discardSingleOwnerImages(hosts: string): void {
   const mark = `${hosts}/images/has-owners`;
   const hasRanges = isRootless() && readSystemFile("/proc/self/uid_map").trim().includes("\n");
   if (!hasRanges || existsSync(mark)) return;
-  for (const host of namesIn(hosts)) if (existsSync(`${hosts}/${host}/kubelet`)) removeOwnTree(`${hosts}/${host}/runtime`);
-  removeOwnTree(dirname(mark));
+  const nodes = namesIn(hosts).filter((host) => existsSync(`${hosts}/${host}/kubelet`));
+  for (const node of nodes) removeOwnTree(`${hosts}/${node}/runtime`);
+  // A new lab has only the base of the built-in images, whose files are all root's.
+  if (nodes.length > 0) removeOwnTree(dirname(mark));
   makeDirectory(dirname(mark), 0o755);
   writeDurably(mark, "");
 }
