@@ -3,6 +3,7 @@
 // C1. A relay passes a FIN on after all data before it, and leaves the other direction open.
 // C2. A relay passes a reset, a failure or a local destroy() on as a reset. Connections other than plain TCP can only be closed.
 // C3. A relay handles every "error" event of both connections.
+// C4. A relay owns the chunks that it reads. Between two sockets, it empties each when it is written.
 import { on, once } from "node:events";
 import { type AddressInfo, type Server, Socket } from "node:net";
 import type { Duplex } from "node:stream";
@@ -74,7 +75,15 @@ async function carry(from: Duplex, to: Duplex): Promise<void> {
   const closed = from.destroyed ? undefined : new Promise((resolve) => from.once("close", resolve));
   if (from instanceof Socket) from.setNoDelay(true);
   from.allowHalfOpen = true;
-  from.on("error", () => {}).pipe(to, { end: false });
+  const isDisposable = from instanceof Socket && to instanceof Socket;
+  const onData = (chunk: Buffer): void => {
+    if (to.writable && !to.write(chunk, (error) => isDisposable && !error && free(chunk))) from.pause();
+  };
+  from
+    .on("error", () => {})
+    .on("data", onData)
+    .resume();
+  to.on("drain", () => from.resume());
   await finished(from, { writable: false }).catch(() => {});
   const isComplete = await expectFIN(from).then(
     () => true,
@@ -83,9 +92,14 @@ async function carry(from: Duplex, to: Duplex): Promise<void> {
   if (isComplete) to.end();
   await closed;
   // What the other side still sends has no reader.
-  to.unpipe(from).resume();
+  to.resume();
   if (isComplete) return closeGently(to);
   // A server may respond and then reset, because it has not read the whole request.
   if (from.errored !== null && to.writable && to.writableLength > 0) await send(to, nothing).catch(() => {});
   reset(to);
+}
+
+/** Otherwise a fast stream's buffers cause a full garbage collection for every 64 MB, which takes a third of its time. Node.js 20 cannot do it. */
+function free({ buffer, length }: Buffer): void {
+  if (length === buffer.byteLength) (buffer as { transfer?: (length: number) => unknown }).transfer?.(0);
 }
