@@ -124,7 +124,6 @@ services:
     depends_on: {credentials: {condition: service_completed_successfully}}
     command:
       - --max-semi-space-size=2
-      - --heap-growing-percent=50
       - --use-openssl-ca
       - dist/programs/store.js
       - --name=store-1
@@ -165,7 +164,6 @@ services:
     depends_on: {credentials: {condition: service_completed_successfully}}
     command:
       - --max-semi-space-size=2
-      - --heap-growing-percent=50
       - --use-openssl-ca
       - dist/programs/store.js
       - --name=store-2
@@ -206,7 +204,6 @@ services:
     depends_on: {credentials: {condition: service_completed_successfully}}
     command:
       - --max-semi-space-size=2
-      - --heap-growing-percent=50
       - --use-openssl-ca
       - dist/programs/store.js
       - --name=store-3

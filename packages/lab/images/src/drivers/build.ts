@@ -232,11 +232,7 @@ function addApplication(tar: LayerArchive): void {
 
 function addStore(tar: LayerArchive, { main, files }: ProgramFiles): void {
   for (const [path, content] of files) tar.addFile(`opt/lenj/${path}`, content, 0o644);
-  tar.addFile(
-    "usr/local/bin/lenj-store",
-    Buffer.from(`#!/bin/sh\nexec node --max-semi-space-size=4 --heap-growing-percent=50 /opt/lenj/${main} "$@"\n`),
-    0o755,
-  );
+  tar.addFile("usr/local/bin/lenj-store", Buffer.from(`#!/bin/sh\nexec node --max-semi-space-size=4 /opt/lenj/${main} "$@"\n`), 0o755);
   tar.addFile("usr/local/lib/etcdctl.mjs", readApplication("store/etcdctl.mjs"), 0o755);
   tar.addSymlink("usr/local/bin/etcdctl", "/usr/local/lib/etcdctl.mjs");
 }

@@ -16,8 +16,6 @@ const semiSpaceMB: Partial<Record<ProgramKind, number>> = { apiserver: 16, runti
 export function nodeFlagsOf(kinds: readonly ProgramKind[], hasSourceMaps: boolean): string[] {
   return [
     `--max-semi-space-size=${Math.max(...kinds.map((kind) => semiSpaceMB[kind] ?? 2))}`,
-    // On a large host, V8 lets a busy process grow to four times its live heap.
-    ...(kinds.includes("store") ? ["--heap-growing-percent=50"] : []),
     // Else the first connection has all public authorities of Node.js parsed, though it trusts only the lab's: a tenth of a start.
     ...(kinds.some((kind) => meetStrangers.includes(kind)) ? [] : ["--use-openssl-ca"]),
     ...(hasSourceMaps ? ["--enable-source-maps"] : []),

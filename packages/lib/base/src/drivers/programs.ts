@@ -10,7 +10,7 @@ import { succeeds } from "../errors.js";
 import { lenjPath } from "./installation.js";
 
 /** For a store outside a lab, as its README recommends. */
-export const standaloneStoreFlags: readonly string[] = ["--max-semi-space-size=4", "--heap-growing-percent=50"];
+export const standaloneStoreFlags: readonly string[] = ["--max-semi-space-size=4"];
 
 /** Only a checkout has it. */
 const packages = lenjPath("node_modules/@lenj/");
