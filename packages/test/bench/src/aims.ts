@@ -24,7 +24,11 @@ const aims: readonly Aim[] = [
   { row: /^(\d+ pods are available|their rollout)$/, of: "ratio", atMost: 0.167 },
   { row: /^delete the namespace$/, of: "ratio", atMost: 0.1 },
   { row: /^20 calls of kubectl exec: beyond/, of: "ratio", atMost: 0.333 },
-  { row: /^(install |remove the |kubectl (logs|cp) |port-forward |load an image |the suite)[^:]*$/, of: "ratio", atMost: 0.333 },
+  {
+    row: /^(install |remove the |kubectl (logs|cp) |port-forward |load an image |an operator's |the suite)[^:]*$/,
+    of: "ratio",
+    atMost: 0.333,
+  },
   { row: /^15 s of an idle lab: CPU time$/, of: "ratio", atMost: 0.5 },
   { row: /^an experiment beyond its duration/, of: "figure", atMost: 10 },
   { row: /^the next attempt begins/, of: "figure", atMost: 3 },

@@ -1,11 +1,4 @@
 #!/usr/bin/env node
-import { existsSync } from "node:fs";
-import { boolFlag, intFlag, stringFlag } from "@lenj/component-base";
-import { describeAims } from "./aims.js";
-import { benchAPI } from "./api/table.js";
-import { benchCluster } from "./cluster/table.js";
-import { benchExperiments } from "./experiments/table.js";
-import { benchImages } from "./images/table.js";
 // Benchmarks as ratios against upstream in the same run. Prints tables; judges nothing.
 //   jobs    whole jobs of users, on a default lab and on a lab of upstream's components
 //   store   three members of our store and of etcd
@@ -20,6 +13,14 @@ import { benchImages } from "./images/table.js";
 //   scale   keys, watchers, objects, nodes and Services at ten and a hundred times a usual size
 //   experiments  what Lenj adds to an experiment, and between attempts
 // Without a name: all of them, and what came out beside what is aimed at.
+
+import { existsSync } from "node:fs";
+import { boolFlag, intFlag, stringFlag } from "@lenj/component-base";
+import { describeAims } from "./aims.js";
+import { benchAPI } from "./api/table.js";
+import { benchCluster } from "./cluster/table.js";
+import { benchExperiments } from "./experiments/table.js";
+import { benchImages } from "./images/table.js";
 import { benchJobs } from "./jobs/table.js";
 import { benchLab } from "./lab/table.js";
 import { benchLarge } from "./large/table.js";

@@ -4,7 +4,7 @@ import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
 import { digestOf } from "@lenj/runtime/testing";
 import { entrypointLayer, LargeImage, manifestType, storeImage } from "../images/large-image.js";
 
-const sleeper = { name: "main", image: "lenj.local/web:1", command: ["sh", "-c", "trap exit TERM; sleep 9999 & wait"] };
+export const sleeper = { name: "main", image: "lenj.local/web:1", command: ["sh", "-c", "trap exit TERM; sleep 9999 & wait"] };
 
 export function deployment(name: string, replicas: number): object {
   const labels = { app: name };

@@ -2,6 +2,7 @@
 import { readFileSync } from "node:fs";
 import { lenjPath } from "@lenj/base/installation";
 import { deployment, documents, writeChart, writeDefinitions, writeImage, writeRandom } from "./inputs.js";
+import { writeOperatorSuite } from "./operator-suite.js";
 
 export interface Job {
   readonly name: string;
@@ -42,6 +43,8 @@ export const groups: Readonly<Record<string, (options: GroupOptions) => Promise<
       { name: "their rollout", script: `kubectl -n job rollout restart deployment/many; ${rolledOut("deployment/many")}` },
       {
         name: "20 calls of kubectl exec",
+        // A rollout is reported before its old pods are gone.
+        before: `while [ "$(kubectl -n job get pods -l app=many -o name | wc -l)" != ${pods} ]; do sleep 0.5; done`,
         script: twenty("kubectl -n job exec deployment/web -- true"),
         floor: twenty("kubectl version --client"),
       },
@@ -69,6 +72,11 @@ export const groups: Readonly<Record<string, (options: GroupOptions) => Promise<
       },
       { name: "remove the CRDs", script: `kubectl delete -f ${file}` },
     ];
+  },
+
+  async operator({ inputs, scale }) {
+    const cases = scaled(5, scale);
+    return [{ name: `an operator's e2e suite of ${cases} cases`, script: writeOperatorSuite(`${inputs}/operator`, cases) }];
   },
 
   async streams({ inputs, scale }) {

@@ -19,7 +19,10 @@ import { makeLoop } from "../../make-loop.js";
 import { type Left, namespaceConditions, type Remaining } from "./conditions.js";
 
 const FINALIZER = "kubernetes";
-/** The content stays for this long, so that all api-servers refuse new content first. Upstream's namespaceDeletionGracePeriod. */
+/**
+ * The content stays for this long, so that all api-servers refuse new content first. Upstream's namespaceDeletionGracePeriod.
+ * No event can replace it: an operator that is deleted together with its resources has this long to remove its finalizers.
+ */
 const SETTLE_MS = 5_000;
 /** Kinds of a namespace that are deleted at the same time: enough to be quick, few enough to leave the api-server to others. */
 const PARALLEL_DELETES_MAX = 8;
