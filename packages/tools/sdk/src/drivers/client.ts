@@ -135,7 +135,9 @@ export class Client implements AsyncDisposable {
     const decoder = new TextDecoder();
     let rest = "";
     for await (const { data } of this.#pods().stream(PodServiceService.logs, [request], signal)) {
-      const lines = (rest + decoder.decode(data, { stream: true })).split("\n");
+      // A long line is not scanned again for each of its parts.
+      const lines = decoder.decode(data, { stream: true }).split("\n");
+      lines[0] = rest + lines[0];
       rest = lines.pop() ?? "";
       yield* lines;
     }

@@ -98,8 +98,11 @@ class Client:
         try:
             with api_errors():
                 for text in codecs.iterdecode((part.data for part in stream), "utf-8", "replace"):
-                    *lines, rest = (rest + text).split("\n")
-                    yield from lines
+                    rest += text
+                    # A long line is not scanned again for each of its parts.
+                    if "\n" in text:
+                        *lines, rest = rest.split("\n")
+                        yield from lines
         finally:
             stream.cancel()
         if rest:
