@@ -47,7 +47,9 @@ async function* measureReload(engine: Engine): AsyncIterable<string> {
   const saved = JSON.stringify({ recording, target: recording.end, drafts: {}, allowsCode: true, isShared: false, isPaused: false });
   const browser = await Browser.open("about:blank", { engine, size: [1440, 900] });
   try {
-    await browser.page.evaluateOnNewDocument(`localStorage["lenj-playground/session-course"] ??= ${JSON.stringify(saved)}`);
+    // Firefox also runs this in blank pages, which have no storage.
+    const store = `if (location.protocol === "file:") localStorage["lenj-playground/session-course"] ??= ${JSON.stringify(saved)}`;
+    await browser.page.evaluateOnNewDocument(store);
     await browser.page.goto(url);
     yield `three hours with ${recording.actions.length} actions replayed in ${await timeOf(browser, "session-loaded")} ms`;
     const timesMs: number[] = [];
