@@ -31,6 +31,8 @@ export async function provideLayer({ store, cache, recipe, make, trees }: Cached
 }
 
 async function linkTree(store: ImageStore, cache: ImageStore, { digest }: Descriptor, trees: string): Promise<void> {
+  // After `sudo`, the cache's owner could not delete root's directories.
+  if (statSync(cache.folder).uid !== process.geteuid?.()) return;
   // The supervisor may not have made it yet. It must not pass on a set-group-ID bit.
   mkdirSync(dirname(trees), { recursive: true });
   chmodSync(dirname(trees), 0o700);
